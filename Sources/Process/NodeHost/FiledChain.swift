@@ -155,10 +155,10 @@ extension FiledChain {
         try sealedAddresses(at: height, countMax: countMax)
     }
 
-    package func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
-        try sealedStateRoot(at: height, after: changes, clearing: cleared)
+    package func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
+        try sealedStateRoot(at: height, after: writes, on: &layer)
     }
 
     package func code(_ hash: Hash32) throws(ChainReadError) -> Bytes { try sealedCode(hash) }
@@ -220,22 +220,26 @@ extension FiledChain {
         return try readFarBack { (view) throws(StorageError) in try view.addresses(at: height, countMax: countMax) }
     }
 
-    func sealedStateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
+    func sealedStateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
         try checkRetained(at: height)
-        if let fork {
-            let whole: StateChanges = StateChanges(
-                accounts: changes.accounts, storage: changes.storage, destroyed: cleared.sorted())
-            let stored: StateChanges = try readOverlay(at: height) { overlay throws(StorageError) in
-                try fork.overlayChanges(whole, in: overlay)
-            }
-            return try readFarBack { (view) throws(StorageError) in
-                try settleBlock(stored, on: view.ledger(at: height)).settlement.stateRoot
-            }
+        let (changes, settlement): (StateChanges, Settlement) = try step(writes, on: layer, at: height)
+        return layer.add(changes, settlement)
+    }
+
+    /// The values are read before the tries, because a fork must not hold a connection while it asks its origin.
+    private func step(_ writes: StateWrites, on layer: StateLayer, at height: Height) throws(ChainReadError)
+        -> (StateChanges, Settlement)
+    {
+        let changes: StateChanges = try readOverlay(at: height) { overlay throws(StorageError) in
+            let state: ChangedLedger<StoredOverlay> = ChangedLedger(overlay, layer)
+            return try (fork?.overlayWrites(writes, clearedBefore: layer.writes.cleared, in: state) ?? writes)
+                .changes(to: state)
         }
-        return try readFarBack { (view) throws(StorageError) in
-            try settle(changes, on: view.ledger(at: height), clearing: cleared).stateRoot
+        let settlement: Settlement = try readFarBack { view throws(StorageError) in
+            try ChangedLedger(view.ledger(at: height), layer).settlement(of: changes)
         }
+        return (changes, settlement)
     }
 }

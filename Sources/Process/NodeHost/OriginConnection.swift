@@ -43,19 +43,21 @@ extension ChainSpec {
 struct StoredOverlay: LedgerReader {
     let readers: StoreReaderPool
     let height: Height
+    /// Shared by all reads instead, if the chain is not a fork.
+    var session: StateSession?
     // Nobody asks a state without tries for its root.
     let stateRoot: Hash32 = .zero
 
     func account(_ address: Address) throws(StorageError) -> Account? {
-        try readers.session().account(address, at: height)
+        try (session ?? readers.session()).account(address, at: height)
     }
 
     func storage(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {
-        try readers.session().storage(address, slot, at: height)
+        try (session ?? readers.session()).storage(address, slot, at: height)
     }
 
     func code(_ hash: Hash32) throws(StorageError) -> Bytes {
-        try readers.session().code(hash)
+        try (session ?? readers.session()).code(hash)
     }
 
     func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StorageError) -> Bytes {
@@ -67,7 +69,8 @@ extension FiledChain {
     func readOverlay<Answer>(at height: Height, _ body: (StoredOverlay) throws(StorageError) -> Answer)
         throws(ChainReadError) -> Answer
     {
-        do { return try body(StoredOverlay(readers: readers, height: height)) } catch {
+        let overlay: StoredOverlay = .init(readers: readers, height: height, session: fork == nil ? session : nil)
+        do { return try body(overlay) } catch {
             throw error.isOfOrigin ? .notRetained(error.description) : .unreadable(error.description)
         }
     }

@@ -95,47 +95,35 @@ extension StoredChain {
     {
         guard fork == nil else { return try proof(of: address, slots: slots, at: height) }
         try checkRetained(at: height)
-        let changes: StateChanges = try addingOverrides(above: height, to: StateChanges(), clearing: [])
-        let stored: StoredProof = try readFarBack { (view) throws(StorageError) in
-            try view.proof(of: address, slots: slots, at: height, after: changes)
+        var layer: StateLayer = StateLayer()
+        if let writes = try overrideWrites(above: height) {
+            _ = try sealedStateRoot(at: height, after: writes, on: &layer)
+        }
+        let stored: StoredProof = try readFarBack { [layer] (view) throws(StorageError) in
+            try view.proof(of: address, slots: slots, at: height, under: layer)
         }
         return AccountProof(
             leaf: stored.leaf, nodes: stored.nodes, slots: stored.slots.map { .init(value: $0.value, proof: $0.nodes) })
     }
 
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
-        try sealedStateRoot(
-            at: height, after: addingOverrides(above: height, to: changes, clearing: cleared), clearing: cleared)
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
+        // The tries know only the sealed state, so the first step includes the overrides.
+        let overrides: StateWrites? = layer.stateRoot == nil ? try overrideWrites(above: height) : nil
+        return try sealedStateRoot(at: height, after: overrides?.followed(by: writes) ?? writes, on: &layer)
     }
 
-    /// The tries know only the sealed state, so the overrides are added to `changes`.
-    private func addingOverrides(
-        above height: Height, to changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> StateChanges {
-        guard let state = try overridden(above: height) else { return changes }
-        var (accounts, words) = ([Address: Account?](), [Address: [UInt256: UInt256]]())
+    /// Nil if the state at `height` is the sealed one.
+    private func overrideWrites(above height: Height) throws(ChainReadError) -> StateWrites? {
+        guard let state = try overridden(above: height) else { return nil }
+        var writes: StateWrites = StateWrites()
         for address in state.addresses {
-            accounts[address] = .some(try account(address, at: height))
-            for slot in state.slots(of: address) where !cleared.contains(address) {
-                words[address, default: [:]][slot] = state.storage(address, slot)
+            writes.set(try account(address, at: height), at: address)
+            for slot in state.slots(of: address) {
+                if let word = state.storage(address, slot) { writes.set(word, in: slot, of: address) }
             }
         }
-        for change in changes.accounts { accounts[change.address] = .some(change.after) }
-        for change in changes.storage { words[change.address, default: [:]][change.slot] = change.after }
-        var (accountChanges, storageChanges) = ([StateChanges.AccountChange](), [StateChanges.StorageChange]())
-        for (address, after) in accounts.sorted(by: { $0.key < $1.key }) {
-            let before = try sealedAccount(address, at: height)
-            if before != after { accountChanges.append(.init(address: address, before: before, after: after)) }
-        }
-        for (address, slots) in words.sorted(by: { $0.key < $1.key }) {
-            for (slot, after) in slots.sorted(by: { $0.key < $1.key }) {
-                let before = cleared.contains(address) ? 0 : try sealedStorage(address, slot, at: height)
-                guard before != after else { continue }
-                storageChanges.append(.init(address: address, slot: slot, before: before, after: after))
-            }
-        }
-        return StateChanges(accounts: accountChanges, storage: storageChanges)
+        return writes
     }
 }

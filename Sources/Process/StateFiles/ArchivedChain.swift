@@ -5,6 +5,7 @@ package import EthRPC
 import EthereumChain
 package import Primitives
 import RPCServer
+import Validation
 
 extension StateArchive {
     /// Puts the file's blocks before those of a chain that has `genesis`.
@@ -254,11 +255,11 @@ struct ArchivedChain: ChainReader {
         return try base.proofWithOverrides(of: address, slots: slots, at: height)
     }
 
-    func stateRoot(at height: Height, after changes: StateChanges, clearing cleared: Set<Address>)
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
         throws(ChainReadError) -> Hash32
     {
         try requireTrie(at: height)
-        return try base.stateRoot(at: height, after: changes, clearing: cleared)
+        return try base.stateRoot(at: height, after: writes, on: &layer)
     }
 
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {

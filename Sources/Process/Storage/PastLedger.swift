@@ -80,34 +80,6 @@ public struct PastLedger: LedgerReader {
     }
 }
 
-/// The tries and the storage of a past state, with changes that no block has made.
-private struct ChangedLedger: TrieNodeSource {
-    private let base: PastLedger
-    private var nodes: [TrieKey: Bytes] = [:]
-    private var words: [Address: [UInt256: UInt256]] = [:]
-    let stateRoot: Hash32
-
-    init(_ base: PastLedger, after changes: StateChanges) throws(StorageError) {
-        let settlement: Settlement = try settle(changes, on: base)
-        (self.base, stateRoot) = (base, settlement.stateRoot)
-        for node in settlement.accountTrie.nodes { nodes[TrieKey(nil, node.path)] = node.rlp }
-        for trie in settlement.storageTries {
-            for node in trie.update.nodes { nodes[TrieKey(trie.owner, node.path)] = node.rlp }
-        }
-        for change in changes.storage { words[change.address, default: [:]][change.slot] = change.after }
-    }
-
-    func storage(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {
-        if let word = words[address]?[slot] { return word }
-        return try base.storage(address, slot)
-    }
-
-    func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StorageError) -> Bytes {
-        if let node = nodes[TrieKey(owner, path)] { return node }
-        return try base.node(hash, at: path, in: owner)
-    }
-}
-
 extension StoreView {
     /// The state after block `height` with its tries. Below the flushed height this undoes what came after, at most
     /// `undoneChangesMax` changes.
@@ -128,11 +100,11 @@ extension StoreView {
     /// The account and the words in `slots` after block `height`, with proofs from that block's state root
     /// (EIP-1186).
     ///
-    /// - Parameter changes: If there are any, the proofs start at the root that the state would have after them.
+    /// - Parameter layer: Unless it is empty, the proofs start at its root.
     public func proof(
-        of address: Address, slots: [UInt256], at height: Height, after changes: StateChanges = StateChanges()
+        of address: Address, slots: [UInt256], at height: Height, under layer: StateLayer = StateLayer()
     ) throws(StorageError) -> StoredProof {
-        let ledger = try ChangedLedger(ledger(at: height), after: changes)
+        let ledger = try ChangedLedger(ledger(at: height), layer)
         let owner = keccak256(address)
         let encodedLeaf = try inLedgerTerms { () throws(TrieFailure<StorageError>) in
             try MerkleTrie.value(of: owner, root: ledger.stateRoot, owner: nil, source: ledger)

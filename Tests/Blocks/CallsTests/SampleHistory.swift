@@ -4,13 +4,16 @@ import EVM
 import EthereumChain
 import Primitives
 import SampleChain
+import Synchronization
 import Validation
 
 /// A chain in memory with the state after each of its blocks, which call the counter once each.
-struct SampleHistory: StateHistory {
+final class SampleHistory: StateHistory {
     private let headers: [Header]
     private let ledgers: [MemoryLedger]
     let profile: ChainProfile
+    /// The number of accounts that each call of `stateRoot` has written.
+    let accountsPerRoot = Mutex<[Int]>([])
 
     init(blocks: Int) throws {
         var chain = try SampleChain(extraAccounts: SampleContract.allCases.map(\.account))
@@ -51,6 +54,13 @@ struct SampleHistory: StateHistory {
 
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
         try reading { () throws(StateGap) in try ledgers[0].code(hash) }
+    }
+
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
+        accountsPerRoot.withLock { $0.append(writes.accounts.count) }
+        return try reading { () throws(StateGap) in try layer.add(writes, on: ledgers[Int(height)]) }
     }
 
     private func reading<Value>(_ read: () throws(StateGap) -> Value) throws(ChainReadError) -> Value {

@@ -8,6 +8,7 @@ import JSON
 import Primitives
 import RPCServer
 import Testing
+import Validation
 
 /// The recorded conversations of eth_simulateV1 and its kin, held on their own chain: every hash and root in them is ours too.
 @Suite(.enabled(if: Fixtures.arePresent), .timeLimit(.minutes(5))) struct SimulationConversationTests {
@@ -19,7 +20,8 @@ import Testing
     @Test func `simulations are answered as they were recorded`() async throws {
         let source = RecordedChain.Source.all[1]
         let chain = try ReplayedChain()
-        #expect(chain.header(at: 54)?.stateRoot == (try chain.stateRoot(at: 54, after: .init(), clearing: [])))
+        var layer = StateLayer()
+        #expect(chain.header(at: 54)?.stateRoot == (try chain.stateRoot(at: 54, after: .init(), on: &layer)))
         var configuration = RPCConfiguration(
             port: 0, clientVersion: "Firetower/test", profile: ChainProfile(ReplayedChain.rules))
         configuration.limits.waitForBusyTests()

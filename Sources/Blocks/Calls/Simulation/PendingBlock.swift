@@ -2,7 +2,7 @@ public import Chain
 public import EVM
 public import EthereumChain
 public import Primitives
-import Validation
+public import Validation
 
 /// The block that would come next if this node proposed it now: executed on the state of the head, sealed by nobody.
 ///
@@ -56,19 +56,8 @@ public struct PendingBlock: Sendable {
 
     public func code(_ hash: Hash32) -> Bytes? { codes[hash] }
 
-    /// The state root after this block and `later`. The other parameters are those of `StateHistory.stateRoot`.
-    public func stateRoot(
-        on chain: any StateHistory, after later: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
-        let state = CallState(chain, at: height - 1, within: TimeLimit { false })
-        state.suppose(changes)
-        for address in cleared { state.clearStorage(of: address) }
-        state.suppose(later)
-        do { return try state.stateRoot() } catch {
-            guard case .chain(let cause) = error else { throw .unreadable("\(error)") }
-            throw cause
-        }
-    }
+    /// What the block does to the state of the head.
+    public var writes: StateWrites { StateWrites(changes) }
 }
 
 /// Executes candidates on the state of the head, until the block is full or the time is over.

@@ -23,9 +23,11 @@ public final class CallState: StateReader {
     private var words: [Address: [UInt256: UInt256]] = [:]
     private var codes: [Hash32: Bytes] = [:]
     // What is supposed instead.
-    private var supposedAccounts: [Address: Account?] = [:]
-    private var supposedWords: [Address: [UInt256: UInt256]] = [:]
-    private var cleared: Set<Address> = []
+    private var supposed: StateWrites = StateWrites()
+    /// The part of `supposed` that the last state root includes.
+    private var layer: StateLayer = StateLayer()
+    /// The writes since that root. Nil before the first one, since most calls never need a root.
+    private var sinceRoot: StateWrites?
     private var supposedHashes: [Height: Hash32] = [:]
     /// The caller's hashes for the current block. They hide both real and simulated ones.
     var blockHashOverrides: [Height: Hash32] = [:]
@@ -54,11 +56,7 @@ public final class CallState: StateReader {
     // MARK: StateReader
 
     public func account(_ address: Address) throws(Failure) -> Account? {
-        if let supposed = supposedAccounts[address] { return supposed }
-        return try baseAccount(address)
-    }
-
-    private func baseAccount(_ address: Address) throws(Failure) -> Account? {
+        if let written = supposed.accounts[address] { return written }
         if let known = accounts[address] { return known }
         let account = try read { () throws(ChainReadError) in try chain.account(address, at: height) }
         accounts[address] = .some(account)
@@ -66,13 +64,7 @@ public final class CallState: StateReader {
     }
 
     public func storage(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
-        if let supposed = supposedWords[address]?[slot] { return supposed }
-        return try baseWord(address, slot)
-    }
-
-    /// Zero where all storage of the account was cleared.
-    private func baseWord(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
-        if cleared.contains(address) { return 0 }
+        if let written = supposed.word(in: slot, of: address) { return written }
         if let known = words[address]?[slot] { return known }
         let word = try read { () throws(ChainReadError) in try chain.storage(address, slot, at: height) }
         words[address, default: [:]][slot] = word
@@ -88,8 +80,8 @@ public final class CallState: StateReader {
 
     /// Words that were supposed to be zero do not take the chain's other ones away: then the answer is yes.
     public func hasStorage(_ address: Address) throws(Failure) -> Bool {
-        if supposedWords[address]?.contains(where: { !$0.value.isZero }) == true { return true }
-        if cleared.contains(address) { return false }
+        if supposed.words[address]?.contains(where: { !$0.value.isZero }) == true { return true }
+        if supposed.cleared.contains(address) { return false }
         return try read { () throws(ChainReadError) in try chain.hasStorage(address, at: height) }
     }
 
@@ -108,11 +100,13 @@ public final class CallState: StateReader {
     // MARK: Suppositions
 
     func suppose(_ account: Account?, at address: Address) {
-        supposedAccounts[address] = .some(account)
+        supposed.set(account, at: address)
+        sinceRoot?.set(account, at: address)
     }
 
     func suppose(_ word: UInt256, in slot: UInt256, of address: Address) {
-        supposedWords[address, default: [:]][slot] = word
+        supposed.set(word, in: slot, of: address)
+        sinceRoot?.set(word, in: slot, of: address)
     }
 
     func suppose(_ code: Bytes, hash: Hash32) {
@@ -125,44 +119,24 @@ public final class CallState: StateReader {
 
     /// Supposes that no slot of the account holds anything.
     func clearStorage(of address: Address) {
-        cleared.insert(address)
-        supposedWords[address] = [:]
+        supposed.clearStorage(of: address)
+        sinceRoot?.clearStorage(of: address)
     }
 
     /// Supposes that a block with these changes came after all that was supposed before.
     func suppose(_ changes: StateChanges) {
-        for address in changes.destroyed { clearStorage(of: address) }
-        for change in changes.accounts { suppose(change.after, at: change.address) }
-        for change in changes.storage { suppose(change.after, in: change.slot, of: change.address) }
+        supposed.append(changes)
+        sinceRoot?.append(changes)
         for new in changes.code { suppose(new.code, hash: new.hash) }
     }
 
     /// The root of the state with all that is supposed.
     func stateRoot() throws(Failure) -> Hash32 {
-        let changes = try supposedChanges()
-        return try read { () throws(ChainReadError) in
-            try chain.stateRoot(at: height, after: changes, clearing: cleared)
+        let root: Hash32 = try read { () throws(ChainReadError) in
+            try chain.stateRoot(at: height, after: sinceRoot ?? supposed, on: &layer)
         }
-    }
-
-    /// All suppositions at once, against the state of the chain.
-    private func supposedChanges() throws(Failure) -> StateChanges {
-        var accountChanges: [StateChanges.AccountChange] = []
-        for (address, after) in supposedAccounts.sorted(by: { $0.key < $1.key }) {
-            let before = try baseAccount(address)
-            guard before != after else { continue }
-            accountChanges.append(StateChanges.AccountChange(address: address, before: before, after: after))
-        }
-        var storageChanges: [StateChanges.StorageChange] = []
-        for (address, words) in supposedWords.sorted(by: { $0.key < $1.key }) {
-            for (slot, after) in words.sorted(by: { $0.key < $1.key }) {
-                let before = try baseWord(address, slot)
-                guard before != after else { continue }
-                storageChanges.append(
-                    StateChanges.StorageChange(address: address, slot: slot, before: before, after: after))
-            }
-        }
-        return StateChanges(accounts: accountChanges, storage: storageChanges)
+        sinceRoot = StateWrites()
+        return root
     }
 }
 

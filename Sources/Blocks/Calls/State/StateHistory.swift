@@ -2,6 +2,7 @@ public import Chain
 public import EVM
 public import EthereumChain
 public import Primitives
+public import Validation
 
 /// Why the chain could not answer. Absence is not an error: readers return nil for it.
 public enum ChainReadError: Error, Equatable, Sendable {
@@ -39,21 +40,20 @@ public protocol StateHistory: Sendable {
     /// The code with that hash; empty for the hash of no code.
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes
 
-    /// The root of the state at `height` after `changes`, which nobody has made.
+    /// Adds `writes` to `layer`, and returns the root of the state at `height` with that layer on top.
     ///
-    /// - Parameter cleared: Accounts whose storage is empty before; their slots change from zero.
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32
+    /// - Parameter layer: Empty, or the result of earlier calls for the same height.
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
 }
 
 extension StateHistory {
     public func forOneCall() -> Self { self }
 
     /// What a reader without tries says.
-    public func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
+    public func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
         throw .notRetained("the state trie of block \(height) is not available")
     }
 }

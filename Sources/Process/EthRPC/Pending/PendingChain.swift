@@ -4,6 +4,7 @@ import EVM
 import EthereumChain
 import Primitives
 import RPCServer
+import Validation
 
 /// A chain with the pending block as its head: whatever reads a chain reads the pending state through this.
 struct PendingChain: ChainReader {
@@ -76,11 +77,12 @@ struct PendingChain: ChainReader {
         return try base.code(hash)
     }
 
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
-        guard isPending(height) else { return try base.stateRoot(at: height, after: changes, clearing: cleared) }
-        return try pending.stateRoot(on: base, after: changes, clearing: cleared)
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
+        guard isPending(height) else { return try base.stateRoot(at: height, after: writes, on: &layer) }
+        let all: StateWrites = layer.stateRoot == nil ? pending.writes.followed(by: writes) : writes
+        return try base.stateRoot(at: height - 1, after: all, on: &layer)
     }
 
     func proof(

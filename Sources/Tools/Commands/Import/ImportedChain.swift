@@ -175,13 +175,11 @@ extension ImportedChain: ChainReader {
         return slots
     }
 
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
         let state = try state(at: height)
-        return try reading { () throws(StateGap) in
-            try settle(changes, on: state, clearing: cleared).stateRoot
-        }
+        return try reading { () throws(StateGap) in try layer.add(writes, on: state) }
     }
 
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {

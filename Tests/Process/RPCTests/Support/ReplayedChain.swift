@@ -76,11 +76,11 @@ struct ReplayedChain: ChainReader {
     }
     func code(_ hash: Hash32) -> Bytes { states[states.count - 1].codes[hash] ?? [] }
 
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
         _ = try state(at: height)
-        return try ledgers[Int(height - Self.firstState)].root(after: changes, clearing: cleared)
+        return try ledgers[Int(height - Self.firstState)].root(after: writes, on: &layer)
     }
 
     func proof(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError) -> AccountProof {

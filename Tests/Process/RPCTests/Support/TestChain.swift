@@ -288,11 +288,11 @@ final class TestChain: ChainReader {
 
     func code(_ hash: Hash32) -> Bytes { contents.withLock { $0.states[$0.states.count - 1].codes[hash] } ?? [] }
 
-    func stateRoot(
-        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
-    ) throws(ChainReadError) -> Hash32 {
+    func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)
+        throws(ChainReadError) -> Hash32
+    {
         guard let state = state(at: height) else { throw .unreadable("no state at \(height)") }
-        return try state.ledger.root(after: changes, clearing: cleared)
+        return try state.ledger.root(after: writes, on: &layer)
     }
 
     func proof(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError) -> AccountProof {

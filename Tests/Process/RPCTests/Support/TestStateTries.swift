@@ -45,9 +45,9 @@ extension TestState {
 
 extension MemoryLedger {
     /// The root after changes that nobody made.
-    func root(after changes: StateChanges, clearing cleared: Set<Address>) throws(ChainReadError) -> Hash32 {
+    func root(after writes: StateWrites, on layer: inout StateLayer) throws(ChainReadError) -> Hash32 {
         do throws(StateGap) {
-            return try settle(changes, on: self, clearing: cleared).stateRoot
+            return try layer.add(writes, on: self)
         } catch {
             throw .unreadable("\(error)")
         }
