@@ -38,7 +38,13 @@ public struct PastLedger: LedgerReader {
         guard let checkpoint = try view.tables.trieHistory.checkpoint(from: height) else {
             throw view.missing("trie checkpoint after block \(height)")
         }
-        let tries = try Undo(view: view, checkpoint: checkpoint, height: height).tries(changesMax: undoneChangesMax)
+        func undo() throws(StorageError) -> Undo.Tries {
+            try Undo(view: view, checkpoint: checkpoint, height: height).tries(changesMax: undoneChangesMax)
+        }
+        let tries: Undo.Tries =
+            if let cache = view.undoCache { try cache.tries(withRoot: root, from: checkpoint, undo: undo) } else {
+                try undo()
+            }
         guard tries.root == stateRoot else {
             // Only a proof against the block tells collusion from damage.
             let block: Hash32? = try view.hash(at: height)

@@ -129,6 +129,7 @@ final class RecentBlocks: Sendable {
     private let content: Mutex<Content>
     /// Knows every transaction of the blocks that have left the list.
     let flushedTransactions: TransactionFilter = .init()
+    let undoCache: UndoCache = .init()
 
     init(above height: Height) {
         content = Mutex(Content(stateHeight: height))

@@ -47,7 +47,8 @@ public final class StoreReader: Sendable {
                 let heights = try database.reading { () throws(StorageError) in try tables.meta.stateHeights() }
                 guard recent.rollbackCount == rollbackCount else { continue }
                 let view: StoreView = .init(
-                    tables: tables, recent: blocks, flushedHeight: heights.flushed, historyHeight: heights.history)
+                    tables: tables, recent: blocks, flushedHeight: heights.flushed, historyHeight: heights.history,
+                    undoCache: recent.undoCache)
                 let opened: OpenView = .init(view, rollbackCount: rollbackCount, headHeight: head)
                 open = opened
                 return opened

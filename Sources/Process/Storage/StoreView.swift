@@ -49,12 +49,15 @@ public struct StoreView {
     public let headHeight: Height
     /// The highest block whose state can be read.
     public let stateHeight: Height
+    /// Nil for the store's owner, which does not ask for the same past tries repeatedly.
+    let undoCache: UndoCache?
 
     /// - Parameter headHeight: Nil to see blocks as far as their state is known.
     init(
         tables: Tables, recent: [RecentBlock], flushedHeight: Height, historyHeight: Height? = nil,
-        headHeight: Height? = nil
+        headHeight: Height? = nil, undoCache: UndoCache? = nil
     ) {
+        self.undoCache = undoCache
         self.historyHeight = historyHeight ?? flushedHeight
         self.tables = tables
         self.recent = Array(recent.drop { $0.height <= flushedHeight })
