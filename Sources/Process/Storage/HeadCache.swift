@@ -62,7 +62,7 @@ package final class HeadCache: Sendable {
 
         fileprivate mutating func advance(to target: Height, through blocks: [RecentBlock]) {
             defer { height = target }
-            let next: ArraySlice<RecentBlock> = blocks[blocks.firstIndex(notBelow: { $0.lastHeight <= height })...]
+            let next: ArraySlice<RecentBlock> = blocks[blocks.partitionIndex(notBelow: { $0.lastHeight <= height })...]
                 .prefix { $0.height <= target }
             let changeCount: Int = next.reduce(0) { $0 + $1.changes.accounts.count + $1.changes.storage.count }
             guard let first = next.first, let last = next.last, first.height <= height + 1, last.lastHeight >= target,

@@ -66,7 +66,7 @@ final class OpenView {
 
 extension RecentBlock {
     fileprivate func changesStorage(of address: Address) -> Bool {
-        let index: Int = changes.storage.firstIndex(notBelow: { $0.address < address })
+        let index: Int = changes.storage.partitionIndex(notBelow: { $0.address < address })
         return index < changes.storage.count && changes.storage[index].address == address
     }
 }

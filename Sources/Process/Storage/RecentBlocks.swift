@@ -68,13 +68,13 @@ final class RecentBlock: Sendable {
     }
 
     func change(of address: Address) -> StateChanges.AccountChange? {
-        let index = changes.accounts.firstIndex(notBelow: { $0.address < address })
+        let index = changes.accounts.partitionIndex(notBelow: { $0.address < address })
         guard index < changes.accounts.count, changes.accounts[index].address == address else { return nil }
         return changes.accounts[index]
     }
 
     func change(of address: Address, _ slot: UInt256) -> StateChanges.StorageChange? {
-        let index = changes.storage.firstIndex(notBelow: { ($0.address, $0.slot) < (address, slot) })
+        let index = changes.storage.partitionIndex(notBelow: { ($0.address, $0.slot) < (address, slot) })
         guard index < changes.storage.count, changes.storage[index].address == address,
             changes.storage[index].slot == slot
         else { return nil }
@@ -83,7 +83,7 @@ final class RecentBlock: Sendable {
 
     /// The slots of `address` that it changed.
     func slots(of address: Address) -> [UInt256] {
-        let start = changes.storage.firstIndex(notBelow: { $0.address < address })
+        let start = changes.storage.partitionIndex(notBelow: { $0.address < address })
         return changes.storage[start...].prefix { $0.address == address }.map(\.slot)
     }
 
@@ -93,7 +93,7 @@ final class RecentBlock: Sendable {
 
     /// The positions of transactions whose hash starts like `hash`.
     func positions(of hash: Hash32) -> [Int] {
-        transactions[transactions.firstIndex(notBelow: { $0.prefix < hash.word0 })...]
+        transactions[transactions.partitionIndex(notBelow: { $0.prefix < hash.word0 })...]
             .prefix { $0.prefix == hash.word0 }
             .map(\.position)
     }
@@ -102,11 +102,11 @@ final class RecentBlock: Sendable {
     func node(_ key: TrieKey) -> Bytes?? {
         var update = accountTrie
         if let owner = key.owner {
-            let index = storageTries.firstIndex(notBelow: { $0.owner < owner })
+            let index = storageTries.partitionIndex(notBelow: { $0.owner < owner })
             guard index < storageTries.count, storageTries[index].owner == owner else { return nil }
             update = storageTries[index].update
         }
-        let index = update.nodes.firstIndex(notBelow: { $0.path < key.path })
+        let index = update.nodes.partitionIndex(notBelow: { $0.path < key.path })
         guard index < update.nodes.count, update.nodes[index].path == key.path else { return nil }
         return .some(update.nodes[index].rlp)
     }
@@ -196,17 +196,5 @@ extension [Transaction] {
     var indexEntries: [(prefix: UInt64, position: Int)] {
         indices.map { (self[$0].hash.word0, $0) }
             + indices.filter { self[$0].feePayer != nil }.map { (self[$0].senderHash.word0, $0) }
-    }
-}
-
-extension Array {
-    /// The index of the first element that is not below the one looked for, in an ascending array.
-    func firstIndex(notBelow isBelow: (Element) -> Bool) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if isBelow(self[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 }

@@ -50,7 +50,7 @@ package struct StatePage: Sendable {
             return true
         }
         finishOwner()
-        if let next { accounts.removeLast(accounts.count - accounts.firstIndex(notBelow: { $0.address < next })) }
+        if let next { accounts.removeLast(accounts.count - accounts.partitionIndex(notBelow: { $0.address < next })) }
     }
 
     package func covers(_ address: Address) -> Bool { address >= start && next.map { address < $0 } ?? true }
@@ -84,11 +84,11 @@ extension StoreView {
         var (accounts, words): ([Address: Account?], [Address: [UInt256: UInt256]]) = ([:], [:])
         for block in recent where block.height <= height {
             let changes: StateChanges = block.changes
-            for change in changes.accounts[changes.accounts.firstIndex(notBelow: { $0.address < start })...] {
+            for change in changes.accounts[changes.accounts.partitionIndex(notBelow: { $0.address < start })...] {
                 guard page.covers(change.address) else { break }
                 accounts[change.address] = .some(change.after)
             }
-            for change in changes.storage[changes.storage.firstIndex(notBelow: { $0.address < start })...] {
+            for change in changes.storage[changes.storage.partitionIndex(notBelow: { $0.address < start })...] {
                 guard page.covers(change.address) else { break }
                 words[change.address, default: [:]][change.slot] = change.after
             }

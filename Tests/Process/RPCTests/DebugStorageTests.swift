@@ -6,6 +6,7 @@ import EthereumChain
 import JSON
 import Primitives
 import RPCServer
+import Synchronization
 import Testing
 
 /// debug_storageRangeAt.
@@ -84,6 +85,31 @@ import Testing
             #expect(try rest.member("storage").object?.members == [whole[2]])
             let none = try await Self.ask(world, "0x2", "2", "0")
             #expect(try none.member("storage").names.isEmpty && none.text("nextKey") == whole[0].name)
+        }
+    }
+
+    @Test func `the slots are listed once for all pages, and again for a block that replaces theirs`() async throws {
+        try await TestServer.run { world in
+            try Self.grow(world)
+            for index in ["0", "2", "1"] { _ = try await Self.ask(world, "0x2", index, from: "0x80", "1") }
+            #expect(world.chain.slotListings.withLock { $0 } == 1)
+            world.chain.rollBack(to: 0)
+            try world.chain.append([]) { state in
+                state.setCode(Self.keeper, Self.keeperCode)
+                state.slots[Self.keeper] = [77: 1]
+            }
+            try world.chain.append([])
+            #expect(try await Self.ask(world, "0x2", "0", "9") == Self.said([77: 1]))
+        }
+    }
+
+    @Test func `a list of slots that exceeds the cache is served without being kept`() async throws {
+        try await TestServer.run { configuration in
+            configuration.limits.cachedSlotsMax = 3
+        } _: { world in
+            try Self.grow(world)
+            for _ in 0..<2 { #expect(try await Self.ask(world, "0x2", "0", "9") == Self.said(Self.before)) }
+            #expect(world.chain.slotListings.withLock { $0 } == 2)
         }
     }
 

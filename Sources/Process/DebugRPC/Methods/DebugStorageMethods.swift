@@ -1,6 +1,5 @@
 import Calls
 import Chain
-import Crypto
 package import EthRPC
 import EthereumChain
 import JSON
@@ -10,7 +9,8 @@ package import RPCServer
 
 /// debug_storageRangeAt: what an account stores, a page at a time.
 package func debugStorageMethods(_ context: RPCContext) -> [RPCMethod] {
-    [
+    let cache: SlotOrderCache = SlotOrderCache(context)
+    return [
         RPCMethod(
             DebugMethod.debug_storageRangeAt,
             "Returns a range of an account's storage before a transaction of a block, ordered by slot hash.",
@@ -23,7 +23,8 @@ package func debugStorageMethods(_ context: RPCContext) -> [RPCMethod] {
                     address: try arguments.address(2), start: try arguments.read(3, hashPrefixArgument),
                     countMax: try min(arguments.read(4, countArgument), context.limits.storageRangeMax))
                 let index = try arguments.read(1, countArgument)
-                try context.write(range, beforeTransaction: index, of: arguments.blockOrHash(0), to: &writer)
+                try context.write(
+                    range, beforeTransaction: index, of: arguments.blockOrHash(0), using: cache, to: &writer)
             })
     ]
 }
@@ -38,23 +39,21 @@ private struct StorageRange {
 
 extension RPCContext {
     fileprivate func write(
-        _ range: StorageRange, beforeTransaction index: Int, of reference: BlockReference, to writer: inout JSONWriter
+        _ range: StorageRange, beforeTransaction index: Int, of reference: BlockReference, using cache: SlotOrderCache,
+        to writer: inout JSONWriter
     ) throws(RPCError) {
+        let rollbackCount: Int = chain.rollbacks.count
         let block = try tracedBlock(reference)
-        guard let parent = block.header.number.checkedParent else { throw .server("no transaction in genesis") }
+        guard block.header.number.checkedParent != nil else { throw .server("no transaction in genesis") }
         let count = block.block.transactions.count
         // A block without transactions has a state before them all the same.
         guard index < max(count, 1) else {
             throw .server("transaction index \(index) out of range for block \(block.block.hash)")
         }
-        let stored = try reading { () throws(ChainReadError) in
-            try chain.slots(of: range.address, at: parent, countMax: limits.storageRangeSlotsMax)
-        }
+        let stored: SlotOrder = try cache.slots(of: range.address, before: block, rollbackCount: rollbackCount)
         var replay = try replay(block)
         try tracing { () throws(CallError) in _ = try replay.run(first: index) }
-        let slots = Set(stored + replay.slotsWritten(of: range.address))
-            .map { (hash: keccak256($0.hash), slot: $0) }
-            .filter { $0.hash >= range.start }.sorted { $0.hash < $1.hash }
+        let slots = stored.merged(with: SlotOrder(replay.slotsWritten(of: range.address)), from: range.start)
         writer.beginObject()
         writer.name("storage")
         writer.beginObject()

@@ -143,6 +143,8 @@ final class TestChain: ChainReader {
 
     private let contents: Mutex<Contents>
     let council: Council
+    /// How often the slots of an account were listed.
+    let slotListings = Mutex(0)
 
     init() throws {
         council = try World.council()
@@ -279,6 +281,7 @@ final class TestChain: ChainReader {
     }
 
     func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
+        slotListings.withLock { $0 += 1 }
         let slots = (state(at: height)?.slots[address] ?? [:]).keys
         guard slots.count <= countMax else {
             throw .notRetained("that needs more than \(countMax) slots of \(address)")
