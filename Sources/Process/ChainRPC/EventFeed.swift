@@ -233,7 +233,7 @@ final class EventFeed: NotificationSource {
             else { continue }
             try piece.add([subscription]) { writer throws(RPCError) in
                 writer.beginArray()
-                for index in wanted { try writer.receipt(at: index, of: block) }
+                for index in wanted { try writer.receipt(of: SealedTransaction(block: block, index: index)) }
                 writer.endArray()
             }
         }

@@ -127,8 +127,8 @@ extension FiledChain {
 
     package func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? {
         do throws(StorageError) {
-            return try readers.nextReader().place(ofTransaction: hash, atHand: atHand.map(\.block)).map {
-                TransactionLocation(height: $0.height, index: $0.position)
+            return try readers.nextReader().transaction(hash, atHand: atHand.map(\.block)).map {
+                TransactionLocation(height: $0.place.height, index: $0.place.position, transaction: $0.transaction)
             }
         } catch {
             throw .unreadable("\(error)")

@@ -77,6 +77,19 @@ struct StoredChain: FiledChain {
         }
     }
 
+    func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? {
+        guard !atHand.contains(where: { $0.block.number == location.height }) else { return nil }
+        let place: TransactionPlace = TransactionPlace(height: location.height, position: location.index)
+        return try read { [presentation] view throws(StorageError) -> BlockEntry? in
+            guard let (sender, receipt) = try view.receipt(at: place), let stored = try view.header(at: place.height),
+                let hash = try view.hash(at: place.height)
+            else { return nil }
+            var header: EthereumHeader = EthereumHeader(stored)
+            header.presentation = presentation
+            return BlockEntry(header: header, blockHash: hash, sender: sender, receipt: receipt)
+        }
+    }
+
     func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? {
         try read { (view) throws(StorageError) in try view.run(containing: height) }
             .map { $0.header.number + 1...$0.height }

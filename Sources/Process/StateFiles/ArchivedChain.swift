@@ -135,6 +135,10 @@ struct ArchivedChain: ChainReader {
         return place.count < 2 ? nil : TransactionLocation(height: place[0], index: Int(clamping: place[1]))
     }
 
+    func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? {
+        isArchived(location.height) ? nil : try base.entry(at: location)
+    }
+
     func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int) throws(ChainReadError)
         -> [Height]
     {

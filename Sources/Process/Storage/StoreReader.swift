@@ -109,8 +109,10 @@ public final class StoreReader: Sendable {
 
     func closeView() { connection.withLock { $0.close() } }
 
-    /// As `StoreView.place`, but mostly without a query if the transaction is in no block, or in one of `atHand`.
-    package func place(ofTransaction hash: Hash32, atHand: [Block]) throws(StorageError) -> TransactionPlace? {
+    /// As `StoreView.transaction`, but mostly without a query if the transaction is in no block, or in one of `atHand`.
+    package func transaction(_ hash: Hash32, atHand: [Block]) throws(StorageError)
+        -> (transaction: Transaction, place: TransactionPlace)?
+    {
         let filter: TransactionFilter = recent.flushedTransactions
         if filter.needsLoading {
             filter.load(
@@ -123,11 +125,11 @@ public final class StoreReader: Sendable {
         if filter.excludes(hash.word0) {
             guard let block = blocks.first(where: { !$0.positions(of: hash).isEmpty }) else { return nil }
             let position: Int = block.positions(of: hash)[0]
-            if atHand.first(where: { $0.number == block.height })?.transactions.dropFirst(position).first?.hash == hash
-            {
-                return TransactionPlace(height: block.height, position: position)
+            let known: Block? = atHand.first { $0.number == block.height }
+            if let found = known?.transactions.dropFirst(position).first, found.hash == hash {
+                return (found, TransactionPlace(height: block.height, position: position))
             }
         }
-        return try read { view throws(StorageError) in try view.place(ofTransaction: hash, atHand: atHand) }
+        return try read { view throws(StorageError) in try view.transaction(hash, atHand: atHand) }
     }
 }

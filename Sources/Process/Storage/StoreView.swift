@@ -173,6 +173,11 @@ public struct StoreView {
         return try run(containing: height).map { _ in [] }
     }
 
+    /// The sender and the receipt of one transaction. Nil if the chain has no transaction at `place`.
+    public func receipt(at place: TransactionPlace) throws(StorageError) -> (sender: Address, receipt: PlacedReceipt)? {
+        place.height <= headHeight ? try tables.blocks.receipt(at: place.height, position: place.position) : nil
+    }
+
     /// Who sent each transaction of block `height`, as was found when it was validated.
     public func senders(at height: Height) throws(StorageError) -> [Address]? {
         guard height <= headHeight else { return nil }

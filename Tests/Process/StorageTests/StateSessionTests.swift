@@ -47,8 +47,7 @@ struct `Cached reads` {
             try expectState(of: chain, at: chain.head.number, in: session)
             for hash in hashes {
                 #expect(
-                    try reader.place(ofTransaction: hash, atHand: [chain.head]) == store.view.place(ofTransaction: hash)
-                )
+                    try reader.transaction(hash, atHand: [chain.head])?.place == store.view.place(ofTransaction: hash))
             }
             #expect(throws: StorageError.self) { try session.account(chain.addresses[0], at: chain.head.number + 1) }
             // This leaves the transaction open while the chain changes.
@@ -83,7 +82,7 @@ struct `Cached reads` {
         try store.append(chain.grow(transfers: 1))
         try store.flush()
         let reader = try rollbacks.tries.reopen(store, chain).reader()
-        #expect(try reader.place(ofTransaction: chain.head.transactions[0].hash, atHand: [])?.height == 1)
+        #expect(try reader.transaction(chain.head.transactions[0].hash, atHand: [])?.place.height == 1)
     }
 
     @Test func `take limited memory`() throws {

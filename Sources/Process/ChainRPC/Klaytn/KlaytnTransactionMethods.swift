@@ -24,7 +24,7 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0), as: \.senderHash) else { return writer.null() }
                 writer.mayGrow(context.largeAnswers, "use eth_getLogs on its block and filter by address or topic")
-                try writer.receipt(at: found.index, of: found.block)
+                try writer.receipt(of: found)
             }),
         RPCMethod(
             KaiaMethod.klay_isSenderTxHashIndexingEnabled.inNamespace(family),

@@ -98,7 +98,7 @@ extension RPCContext {
 
     /// The block of a transaction, where those before it have run.
     func replay(before found: SealedTransaction) throws(RPCError) -> BlockReplay {
-        var replay = try replay(found.block)
+        var replay = try replay(found.block())
         try tracing { () throws(CallError) in _ = try replay.run(first: found.index) }
         return replay
     }

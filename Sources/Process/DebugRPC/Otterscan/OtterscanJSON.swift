@@ -114,8 +114,8 @@ extension JSONWriter {
     }
 
     private mutating func otterscanReceipt(_ found: SealedTransaction, showingLogs: Bool) throws(RPCError) {
-        let timestamp = found.block.header.timestamp
-        try receipt(at: found.index, of: found.block, showingLogs: showingLogs) { writer in
+        let timestamp = found.header.timestamp
+        try receipt(of: found, showingLogs: showingLogs) { writer in
             writer.name("timestamp")
             writer.quantity(timestamp)
         }

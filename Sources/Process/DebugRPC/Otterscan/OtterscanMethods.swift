@@ -74,7 +74,7 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("hash", .hash)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let found = try context.tracedTransaction(arguments.hash(0))
-                guard try !found.block.receipts()[found.index].succeeded else { return writer.hex([]) }
+                guard try !found.receipt().receipt.succeeded else { return writer.hex([]) }
                 let call = try context.outermostCall(of: found)
                 writer.hex(call.status == .reverted ? call.output : [])
             }),
@@ -88,7 +88,7 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 let call = try context.outermostCall(of: found)
                 writer.beginArray()
                 try writer.otterscanCall(
-                    call, depth: 0, context.profile.fork(of: found.block.header), as: context.tool(arguments))
+                    call, depth: 0, context.profile.fork(of: found.header), as: context.tool(arguments))
                 writer.endArray()
             }),
     ]

@@ -23,7 +23,7 @@ extension RPCContext {
     }
 
     package func messageCalls(of found: SealedTransaction) throws(RPCError) -> MessageCalls {
-        if let recorded = try recordedCalls(at: found.index, of: found.block) { return recorded }
+        if let recorded = try recordedCalls(at: found.index, of: found.block()) { return recorded }
         var replay: BlockReplay = try replay(before: found)
         let message: TracedMessage = replay.message(found.index)
         return (message, try replay.stage.calls(of: message, limits))

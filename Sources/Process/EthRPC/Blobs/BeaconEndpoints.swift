@@ -93,7 +93,7 @@ extension RPCContext {
         var found: [CommittedBlob] = []
         for sealed in transactions {
             if wanted.isEmpty {
-                found += try await sidecar(of: sealed.transaction, at: sealed.block.header.number)?.blobs ?? []
+                found += try await sidecar(of: sealed.transaction, at: sealed.header.number)?.blobs ?? []
             } else if !wanted.isDisjoint(with: sealed.transaction.blobVersionedHashes) {
                 found += try await requiredSidecar(of: sealed).blobs.filter { wanted.contains($0.versionedHash) }
             }

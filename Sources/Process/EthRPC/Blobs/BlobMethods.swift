@@ -79,7 +79,7 @@ extension RPCContext {
     fileprivate func sidecar(ofTransaction hash: Hash32) async throws(RPCError) -> BlobSidecar? {
         let (transaction, height): (Transaction, Height?)
         switch try await known(hash) {
-        case .sealed(let found): (transaction, height) = (found.transaction, found.block.header.number)
+        case .sealed(let found): (transaction, height) = (found.transaction, found.header.number)
         case .waiting(let sent): (transaction, height) = (sent.transaction, nil)
         case nil:
             _ = try isEarlierWithoutBlobs(hash)
@@ -101,9 +101,9 @@ extension JSONWriter {
             writer.number(Int(sidecar.version.rawValue))
         }
         name("blockHash")
-        hex(sealed.block.hash)
+        hex(sealed.inclusion.blockHash)
         name("blockNumber")
-        quantity(sealed.block.header.number)
+        quantity(sealed.header.number)
         name("txHash")
         hex(sealed.transaction.hash)
         name("txIndex")

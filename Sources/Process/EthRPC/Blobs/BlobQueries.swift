@@ -59,7 +59,7 @@ extension RPCContext {
     }
 
     func requiredSidecar(of sealed: SealedTransaction) async throws(RPCError) -> BlobSidecar {
-        guard let found = try await sidecar(of: sealed.transaction, at: sealed.block.header.number) else {
+        guard let found = try await sidecar(of: sealed.transaction, at: sealed.header.number) else {
             throw BlobAbsence.neverReceived.error(for: "the impersonated transaction \(sealed.transaction.hash)")
         }
         return found

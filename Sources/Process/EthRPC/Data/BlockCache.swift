@@ -5,15 +5,12 @@ package import EthereumChain
 package import Primitives
 package import RPCServer
 import Synchronization
-import Validation
 
 /// A block with what every question about it needs again: who signed, what came of it.
 package final class LoadedBlock: Sendable {
     package let block: EthereumBlock
-    /// What a blob gas costs in it (EIP-4844).
-    let blobBaseFee: UInt256
+    let inclusion: Inclusion
     let l1BlockNumber: Height?
-    let waivesTips: Bool
     private let chain: any ChainReader
     private let loaded = Mutex<(senders: [Address]?, receipts: [Receipt]?)>((nil, nil))
     private let loadedOverrides: Mutex<[Override]?> = Mutex(nil)
@@ -22,9 +19,8 @@ package final class LoadedBlock: Sendable {
     /// - Parameter senders: Who signed, of a block that is not of the chain.
     package init(_ block: EthereumBlock, chain: any ChainReader, profile: ChainProfile, senders: [Address]? = nil) {
         (self.block, self.chain) = (block, chain)
-        blobBaseFee = profile.blobBaseFee(of: block.header)
+        inclusion = Inclusion(block.header, hash: block.hash, under: profile)
         l1BlockNumber = profile.l1BlockNumber(of: block.header)
-        waivesTips = profile.policy(of: block.header).waivesTips
         loaded.withLock { $0.senders = senders }
     }
 
@@ -104,6 +100,8 @@ package final class BlockCache: Sendable {
         var transactionCount = 0
         /// How often the chain had gone back when they were read.
         var rollbackCount = 0
+        /// The block of the latest entries that were read singly, and how many of them were in a row.
+        var singleReads: (height: Height, count: Int) = (0, 0)
 
         /// Forgets what the chain has left behind since.
         mutating func heed(_ rollbacks: RollbackHistory) {
@@ -117,6 +115,9 @@ package final class BlockCache: Sendable {
             rollbackCount = rollbacks.count
         }
     }
+
+    /// Decoding a large block costs about as much as reading this many of its entries singly.
+    private static let singleReadsMax: Int = 8
 
     private let chain: any ChainReader
     private let profile: ChainProfile
@@ -135,6 +136,36 @@ package final class BlockCache: Sendable {
         let loaded = LoadedBlock(block, chain: chain, profile: profile)
         keep(loaded, readAt: rollbacks.count)
         return loaded
+    }
+
+    /// The transaction at `location`, or nil above the head. Its block is decoded only if that is cheaper.
+    ///
+    /// - Parameter rollbackCount: The chain's count from before `location` was read. After a further rollback, the entry
+    ///   could belong to another transaction.
+    func transaction(at location: TransactionLocation, foundAfter rollbackCount: Int) throws(RPCError)
+        -> SealedTransaction?
+    {
+        if let transaction = location.transaction, shouldReadSingly(at: location.height),
+            let entry = try reading({ () throws(ChainReadError) in try chain.entry(at: location) }),
+            chain.rollbacks.count == rollbackCount
+        {
+            return SealedTransaction(transaction, at: location.index, entry, under: profile, blocks: self)
+        }
+        guard let block = try block(at: location.height) else { return nil }
+        guard block.block.transactions.indices.contains(location.index) else {
+            throw .internalError(
+                "block \(location.height) has no transaction at the indexed position \(location.index)")
+        }
+        return SealedTransaction(block: block, index: location.index)
+    }
+
+    /// False if the block is cached, or if a client is going through its transactions one by one.
+    private func shouldReadSingly(at height: Height) -> Bool {
+        state.withLock { state in
+            guard state.blocks[height] == nil else { return false }
+            state.singleReads = (height, state.singleReads.height == height ? state.singleReads.count + 1 : 1)
+            return state.singleReads.count <= Self.singleReadsMax
+        }
     }
 
     private func find(_ height: Height, _ rollbacks: RollbackHistory) -> LoadedBlock? {

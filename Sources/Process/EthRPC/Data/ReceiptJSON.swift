@@ -8,15 +8,13 @@ extension JSONWriter {
     /// All receipts of a block.
     package mutating func receipts(of block: LoadedBlock) throws(RPCError) {
         let receipts = try block.receipts()
-        let senders = try block.senders()
-        let inclusion = Inclusion(block)
         var gasBefore: Gas = 0
         var logsBefore = 0
         beginArray()
         for (index, receipt) in receipts.enumerated() {
             try self.receipt(
-                receipt, of: SealedTransaction(block: block, index: index), sender: senders[index], in: inclusion,
-                gasBefore: gasBefore, logsBefore: logsBefore)
+                PlacedReceipt(receipt, gasBefore: gasBefore, logsBefore: logsBefore),
+                of: SealedTransaction(block: block, index: index))
             try checkSize()
             gasBefore = receipt.cumulativeGasUsed
             logsBefore += receipt.logs.count
@@ -24,40 +22,35 @@ extension JSONWriter {
         endArray()
     }
 
-    /// The receipt of the transaction at `index` of a block.
+    /// The receipt of one transaction.
     ///
     /// - Parameters:
     ///   - showingLogs: Else null stands for them and their bloom.
     ///   - further: Writes members behind Ethereum's, for methods that Ethereum does not have.
     package mutating func receipt(
-        at index: Int, of block: LoadedBlock, showingLogs: Bool = true,
-        further: (inout JSONWriter) -> Void = { _ in }
+        of sealed: SealedTransaction, showingLogs: Bool = true, further: (inout JSONWriter) -> Void = { _ in }
     ) throws(RPCError) {
-        let receipts = try block.receipts()
-        try receipt(
-            receipts[index], of: SealedTransaction(block: block, index: index), sender: try block.senders()[index],
-            in: Inclusion(block), gasBefore: index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed,
-            logsBefore: showingLogs ? receipts[..<index].reduce(0) { $0 + $1.logs.count } : nil, further: further)
+        try receipt(sealed.receipt(), of: sealed, showingLogs: showingLogs, further: further)
     }
 
-    /// - Parameter logsBefore: Those of the block before this transaction; nil to show no logs.
     private mutating func receipt(
-        _ receipt: Receipt, of sealed: SealedTransaction, sender: Address, in inclusion: Inclusion,
-        gasBefore: Gas, logsBefore: Int?, further: (inout JSONWriter) -> Void = { _ in }
+        _ placed: PlacedReceipt, of sealed: SealedTransaction, showingLogs: Bool = true,
+        further: (inout JSONWriter) -> Void = { _ in }
     ) throws(RPCError) {
         let (transaction, index) = (sealed.transaction, sealed.index)
+        let (receipt, sender, inclusion) = (placed.receipt, try sealed.sender(), sealed.inclusion)
         beginObject()
         if let klaytn {
             // Klaytn's receipts repeat their transactions.
             members(of: transaction, sender: sender, in: inclusion, at: index, showsHash: false)
             if !receipt.succeeded {
                 name("txError")
-                quantity(try klaytn.errorCode(of: sealed, gasUsed: receipt.cumulativeGasUsed - gasBefore))
+                quantity(try klaytn.errorCode(of: sealed, gasUsed: placed.gasUsed))
             }
         } else {
             subject(of: sealed, sender: sender, in: inclusion)
         }
-        let isLong: Bool = klaytn == nil && sealed.block.header.presentation?.hasLongReceipts == true
+        let isLong: Bool = klaytn == nil && sealed.header.presentation?.hasLongReceipts == true
         if isLong { quantities([("blockTimestamp", UInt256(inclusion.timestamp))]) }
         if isLong || transaction.kind == .blob { quantities([("blobGasPrice", inclusion.blobBaseFee)]) }
         if transaction.kind == .blob {
@@ -77,18 +70,19 @@ extension JSONWriter {
                 ? inclusion.baseFee
                 : transaction.effectiveGasPrice(baseFee: inclusion.baseFee) ?? transaction.maxFeePerGas)
         name("gasUsed")
-        quantity(receipt.cumulativeGasUsed - gasBefore)
+        quantity(placed.gasUsed)
         name("logs")
-        if let logsBefore {
+        if showingLogs {
             array(receipt.logs.enumerated()) { writer, log in
                 writer.log(
-                    log.element, of: transaction.hash, in: inclusion, at: index, logIndex: logsBefore + log.offset)
+                    log.element, of: transaction.hash, in: inclusion, at: index,
+                    logIndex: placed.logsBefore + log.offset)
             }
         } else {
             null()
         }
         name("logsBloom")
-        if logsBefore != nil { hex(receipt.bloom.bytes) } else { null() }
+        if showingLogs { hex(receipt.bloom.bytes) } else { null() }
         if let stateRoot = receipt.stateRoot {
             name("root")
             hex(stateRoot)

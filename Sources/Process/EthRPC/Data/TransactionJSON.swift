@@ -4,9 +4,10 @@ package import Crypto
 package import EthereumChain
 import JSON
 package import Primitives
+import Validation
 
 /// The block that a transaction stands in, as its JSON tells it.
-package struct Inclusion {
+package struct Inclusion: Sendable {
     let blockHash: Hash32
     let height: Height
     let timestamp: UInt64
@@ -15,9 +16,11 @@ package struct Inclusion {
     let blobBaseFee: UInt256
     private(set) var waivesTips: Bool = false
 
-    package init(_ block: LoadedBlock) {
-        self.init(block.header, hash: block.hash, blobBaseFee: block.blobBaseFee)
-        waivesTips = block.waivesTips
+    package init(_ block: LoadedBlock) { self = block.inclusion }
+
+    init(_ header: EthereumHeader, hash: Hash32, under profile: ChainProfile) {
+        self.init(header, hash: hash, blobBaseFee: profile.blobBaseFee(of: header))
+        waivesTips = profile.policy(of: header).waivesTips
     }
 
     package init(_ header: EthereumHeader, hash: Hash32, blobBaseFee: UInt256) {

@@ -51,9 +51,9 @@ extension RPCContext {
     /// Throws if the transaction was mined at once and has failed, and the tool reports that to its sender.
     func checkOutcome(of hash: Hash32, as tool: ToolProfile) throws(RPCError) {
         guard tool.throwsOnFailure, let errors = tool.errors, try miningMode(at: chain.headHeight) == .onDemand,
-            let found = try sealed(hash), try !found.block.receipts()[found.index].succeeded
+            let found = try sealed(hash), try !found.receipt().receipt.succeeded
         else { return }
-        var replay: BlockReplay = try replay(found.block)
+        var replay: BlockReplay = try replay(found.block())
         let failure: CallFailure? = try tracing { () throws(CallError) in try replay.failure(at: found.index) }
         throw errors.translate(failure?.inRPCTerms ?? .server("the transaction has failed"), of: hash)
     }

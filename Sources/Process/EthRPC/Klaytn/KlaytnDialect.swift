@@ -16,7 +16,7 @@ package final class KlaytnDialect: JSONDialect {
     func errorCode(of sealed: SealedTransaction, gasUsed: Gas) throws(RPCError) -> UInt64 {
         // Any other failure takes all gas; authorizations get some of it back.
         let hasReverted = gasUsed < sealed.transaction.gasLimit && sealed.transaction.authorizations.isEmpty
-        switch hasReverted ? .reverted : try endings(of: sealed.block)[sealed.index] {
+        switch hasReverted ? .reverted : try endings(of: sealed.block())[sealed.index] {
         case .halted(.callDepth): return 3
         case .halted(.addressCollision): return 4
         case .halted(.codeTooLarge): return 6

@@ -50,24 +50,12 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-/// A transaction in its block.
-package struct SealedTransaction {
-    package let block: LoadedBlock
-    package let index: Int
-
-    package init(block: LoadedBlock, index: Int) {
-        (self.block, self.index) = (block, index)
-    }
-
-    package var transaction: Transaction { block.block.transactions[index] }
-}
-
 extension JSONWriter {
     /// - Parameter dataBytesMax: What lies behind so many bytes of its data is left out.
     package mutating func sealedTransaction(_ found: SealedTransaction, dataBytesMax: Int = .max) throws(RPCError) {
         transaction(
-            found.transaction, sender: try found.block.senders()[found.index], in: Inclusion(found.block),
-            at: found.index, dataBytesMax: dataBytesMax)
+            found.transaction, sender: try found.sender(), in: found.inclusion, at: found.index,
+            dataBytesMax: dataBytesMax)
     }
 
     fileprivate mutating func transaction(at index: UInt64, of block: LoadedBlock?) throws(RPCError) {
@@ -107,7 +95,7 @@ extension RPCContext {
     /// Writes the receipt of a sealed transaction; false where there is none.
     package func receipt(of hash: Hash32, to writer: inout JSONWriter) throws(RPCError) -> Bool {
         guard let found = try sealed(hash) else { return false }
-        try writer.receipt(at: found.index, of: found.block)
+        try writer.receipt(of: found)
         return true
     }
 

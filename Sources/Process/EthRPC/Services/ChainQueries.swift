@@ -47,14 +47,12 @@ extension ChainQueries {
     package func sealed(_ hash: Hash32, as name: (Transaction) -> Hash32 = \.hash) throws(RPCError)
         -> SealedTransaction?
     {
+        let rollbackCount: Int = chain.rollbacks.count
         let location = try reading { () throws(ChainReadError) in try chain.location(ofTransaction: hash) }
-        guard let location, visible(location.height) != nil, let block = try blocks.block(at: location.height)
+        guard let location, visible(location.height) != nil,
+            let found = try blocks.transaction(at: location, foundAfter: rollbackCount), name(found.transaction) == hash
         else { return nil }
-        guard block.block.transactions.indices.contains(location.index) else {
-            throw .internalError("transaction \(hash) is missing from its indexed location")
-        }
-        guard name(block.block.transactions[location.index]) == hash else { return nil }
-        return SealedTransaction(block: block, index: location.index)
+        return found
     }
 
     package func account(_ address: Address, at height: Height) throws(RPCError) -> Account? {

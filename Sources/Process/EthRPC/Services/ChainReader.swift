@@ -6,12 +6,26 @@ public import Primitives
 public import RPCServer
 
 /// Where a transaction was included.
-public struct TransactionLocation: Hashable, Sendable {
+public struct TransactionLocation: Sendable {
     public let height: Height
     public let index: Int
+    /// Nil unless the reader had to decode the transaction to find it.
+    public let transaction: Transaction?
 
-    public init(height: Height, index: Int) {
-        (self.height, self.index) = (height, index)
+    public init(height: Height, index: Int, transaction: Transaction? = nil) {
+        (self.height, self.index, self.transaction) = (height, index, transaction)
+    }
+}
+
+/// What a block says about one of its transactions.
+public struct BlockEntry: Sendable {
+    let header: EthereumHeader
+    let blockHash: Hash32
+    let sender: Address
+    let receipt: PlacedReceipt
+
+    public init(header: EthereumHeader, blockHash: Hash32, sender: Address, receipt: PlacedReceipt) {
+        (self.header, self.blockHash, self.sender, self.receipt) = (header, blockHash, sender, receipt)
     }
 }
 
@@ -104,6 +118,9 @@ public protocol ChainReader: StateHistory {
     /// Where the transaction with that hash, or that `senderHash`, stands, or nil.
     func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation?
 
+    /// Reads one entry of a block without decoding the others. Nil if the caller should read the whole block instead.
+    func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry?
+
     /// Every slot of the account that may hold something in the state at `height`, each once, in no order.
     ///
     /// - Throws: `.notRetained` where there are more than `countMax`.
@@ -142,6 +159,8 @@ extension ChainReader {
 
     /// What a reader of a chain says that never goes back.
     public var rollbacks: RollbackHistory { RollbackHistory() }
+
+    public func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? { nil }
 
     public var overrideVersion: Int { 0 }
     public var withoutOverrides: any ChainReader { self }

@@ -298,6 +298,27 @@ final class BlockTables {
         return stored.map(\.receipt)
     }
 
+    /// The sender and the receipt at `position` of a block, without decoding the other receipts.
+    func receipt(at height: Height, position: Int) throws(StorageError) -> (sender: Address, receipt: PlacedReceipt)? {
+        guard let outcome = try outcome(at: height), 20 * (position + 1) <= outcome.senders.count else { return nil }
+        let sender: Address = Address(outcome.senders[20 * position..<20 * (position + 1)])
+        do throws(RLPError) {
+            var decoder: RLPDecoder = RLPDecoder(outcome.receipts)
+            var list: RLPDecoder = try decoder.list()
+            var (gasBefore, logsBefore): (Gas, Int) = (0, 0)
+            for _ in 0..<position {
+                let skipped: (cumulativeGasUsed: Gas, logCount: Int) = try StoredReceipt.skip(in: &list)
+                (gasBefore, logsBefore) = (skipped.cumulativeGasUsed, logsBefore + skipped.logCount)
+            }
+            let start: Int = list.position
+            let receipt: Receipt = try StoredReceipt(from: &list).receipt
+            guard gasBefore <= receipt.cumulativeGasUsed else { throw .invalidValue(at: start, "cumulative gas") }
+            return (sender, PlacedReceipt(receipt, gasBefore: gasBefore, logsBefore: logsBefore))
+        } catch {
+            throw damaged("receipts of block \(height)", expected: "valid RLP", found: "\(error)")
+        }
+    }
+
     func senders(at height: Height) throws(StorageError) -> [Address]? {
         guard let senders = try outcome(at: height)?.senders else { return nil }
         return stride(from: 0, to: senders.count - senders.count % 20, by: 20).map { Address(senders[$0..<$0 + 20]) }
@@ -379,5 +400,18 @@ private struct StoredReceipt: RLPEncodable, RLPDecodable {
         try list.finish()
         receipt = Receipt(
             kind: kind, succeeded: succeeded, cumulativeGasUsed: cumulativeGasUsed, logs: logs, stateRoot: stateRoot)
+    }
+
+    /// Passes over one receipt without decoding its logs.
+    static func skip(in decoder: inout RLPDecoder) throws(RLPError) -> (cumulativeGasUsed: Gas, logCount: Int) {
+        var list: RLPDecoder = try decoder.list()
+        for _ in 0..<2 { try list.skip() }
+        let cumulativeGasUsed: Gas = try list.uint64()
+        var (logs, logCount): (RLPDecoder, Int) = (try list.list(), 0)
+        while !logs.isAtEnd {
+            try logs.skip()
+            logCount += 1
+        }
+        return (cumulativeGasUsed, logCount)
     }
 }

@@ -141,6 +141,8 @@ final class TestChain: ChainReader {
         var rollbacks = RollbackHistory()
     }
 
+    /// Nil, or how often `entry` has answered. Until it is set, the chain has only whole blocks.
+    let entryReads = Mutex<Int?>(nil)
     private let contents: Mutex<Contents>
     let council: Council
     /// How often the slots of an account were listed.
@@ -260,11 +262,22 @@ final class TestChain: ChainReader {
         contents.withLock { contents in
             for block in contents.blocks {
                 if let index = block.transactions.firstIndex(where: { $0.hash == hash }) {
-                    return TransactionLocation(height: block.number, index: index)
+                    return TransactionLocation(
+                        height: block.number, index: index, transaction: block.transactions[index])
                 }
             }
             return nil
         }
+    }
+
+    func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? {
+        guard entryReads.withLock({ $0 != nil }), let block = block(at: location.height),
+            let receipts = receipts(at: location.height)
+        else { return nil }
+        entryReads.withLock { $0? += 1 }
+        return BlockEntry(
+            header: block.header, blockHash: block.hash, sender: try senders(of: block)[location.index],
+            receipt: PlacedReceipt(at: location.index, of: receipts))
     }
 
     func account(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
