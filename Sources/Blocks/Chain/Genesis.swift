@@ -1,5 +1,6 @@
 import Crypto
 public import Primitives
+import Synchronization
 import Trie
 
 /// An account that exists before the first block.
@@ -116,8 +117,12 @@ public final class Genesis: Sendable {
     public let gasLimit: Gas
     /// Peb per gas.
     public let baseFeePerGas: UInt256
-    /// In ascending order of address, `Predeploys` among them; the slots of each ascend too, and hold no zeros.
-    public let accounts: [GenesisAccount]
+    private let allocation: Mutex<Allocation>
+
+    private enum Allocation {
+        case loaded([GenesisAccount])
+        case deferred(@Sendable () -> [GenesisAccount])
+    }
 
     /// Nil unless the chain is a fork.
     public let origin: Origin?
@@ -129,33 +134,40 @@ public final class Genesis: Sendable {
 
     /// - Parameter accounts: In any order. `Predeploys` are added where there is none at their address. Slots that
     ///   hold zero are dropped, for they hold nothing.
-    public init(
+    public convenience init(
         rules: ChainRules, council: Council, timestampMilliseconds: UInt64, gasLimit: Gas = 60_000_000,
         baseFeePerGas: UInt256 = 1_000_000_000, accounts: [GenesisAccount]
     ) throws(GenesisError) {
         try Genesis.check(rules, gasLimit: gasLimit)
+        let canonical: [GenesisAccount] = try Genesis.allAccounts(given: accounts, rules, council)
+        let root: Hash32 = MerkleTrie.root(ofHashed: canonical.map { keccak256($0.address) }) {
+            $1.append(canonical[$0].leaf)
+        }
+        self.init(rules, council, timestampMilliseconds, gasLimit, baseFeePerGas, root, .loaded(canonical))
+    }
+
+    /// A genesis whose state root is already known, and whose accounts are loaded at their first use.
+    ///
+    /// - Parameter load: Returns the result of `allAccounts` that has this state root. It is called at most once.
+    package convenience init(
+        rules: ChainRules, council: Council, timestampMilliseconds: UInt64, gasLimit: Gas, baseFeePerGas: UInt256,
+        stateRoot: Hash32, loadingAccounts load: @escaping @Sendable () -> [GenesisAccount]
+    ) throws(GenesisError) {
+        try Genesis.check(rules, gasLimit: gasLimit)
+        self.init(rules, council, timestampMilliseconds, gasLimit, baseFeePerGas, stateRoot, .deferred(load))
+    }
+
+    private init(
+        _ rules: ChainRules, _ council: Council, _ timestampMilliseconds: UInt64, _ gasLimit: Gas,
+        _ baseFeePerGas: UInt256, _ root: Hash32, _ allocation: Allocation
+    ) {
         self.rules = rules
         (origin, start) = (rules.origin, rules.start ?? ChainStart())
         self.council = council
         self.timestampMilliseconds = timestampMilliseconds
         self.gasLimit = gasLimit
         self.baseFeePerGas = baseFeePerGas
-        // What stands at its address says who is in the council: nobody else may.
-        var implied = Genesis.accounts(impliedBy: rules, council)
-        // Klaytn's account keys belong to users, so a state file or an origin brings them.
-        if start.stateFile != nil || origin?.hasAccountKeys == true,
-            let index = implied.firstIndex(where: { $0.address == SystemAddress.accountKeys })
-        {
-            implied[index].storage = accounts.first { $0.address == SystemAddress.accountKeys }?.storage ?? []
-        }
-        let names = Set(implied.map(\.address))
-        var canonical = try Genesis.canonical(
-            accounts.filter { !names.contains($0.address) } + implied, under: rules.hardfork)
-        if rules.economy != nil { try SupplySlots.note(&canonical) }
-        self.accounts = canonical
-        let root: Hash32 = MerkleTrie.root(ofHashed: canonical.map { keccak256($0.address) }) { [canonical] in
-            $1.append(canonical[$0].leaf)
-        }
+        self.allocation = Mutex(allocation)
         let blockExtension = Genesis.blockExtension(
             council, timestampMilliseconds, start.lastBlock ?? origin?.pin, start.gas)
         header = Header(
@@ -164,6 +176,40 @@ public final class Genesis: Sendable {
             baseFeePerGas: baseFeePerGas, excessBlobGas: rules.blobs?.initialExcess ?? 0,
             parentBeaconBlockRoot: rules.hash)
         hash = header.hash
+    }
+
+    /// In ascending order of address, `Predeploys` among them; the slots of each ascend too, and hold no zeros.
+    ///
+    /// The first use may have to parse a large file.
+    public var accounts: [GenesisAccount] {
+        allocation.withLock { allocation in
+            switch allocation {
+            case .loaded(let accounts): return accounts
+            case .deferred(let load):
+                let accounts: [GenesisAccount] = load()
+                allocation = .loaded(accounts)
+                return accounts
+            }
+        }
+    }
+
+    /// The `accounts` of a genesis that is created with these.
+    package static func allAccounts(given accounts: [GenesisAccount], _ rules: ChainRules, _ council: Council)
+        throws(GenesisError) -> [GenesisAccount]
+    {
+        // What stands at its address says who is in the council: nobody else may.
+        var implied = Genesis.accounts(impliedBy: rules, council)
+        // Klaytn's account keys belong to users, so a state file or an origin brings them.
+        if rules.start?.stateFile != nil || rules.origin?.hasAccountKeys == true,
+            let index = implied.firstIndex(where: { $0.address == SystemAddress.accountKeys })
+        {
+            implied[index].storage = accounts.first { $0.address == SystemAddress.accountKeys }?.storage ?? []
+        }
+        let names = Set(implied.map(\.address))
+        var canonical = try Genesis.canonical(
+            accounts.filter { !names.contains($0.address) } + implied, under: rules.hardfork)
+        if rules.economy != nil { try SupplySlots.note(&canonical) }
+        return canonical
     }
 
     /// Block 0. It has no parent and no seals.

@@ -3,7 +3,6 @@ internal import Crypto
 internal import EthJSON
 public import JSON
 internal import Primitives
-internal import Synchronization
 
 /// A genesis as a JSON document.
 ///
@@ -24,74 +23,95 @@ public struct GenesisFile: Sendable {
 
     /// A genesis can hold all accounts of a state file.
     private static let bytesMax: Int = 4 << 30
-    /// From this size on, a file takes so long to read and hash that a process does it once, and reports its progress.
+    /// From this size on, a file takes so long to parse and hash that it gets a summary, and a node reports its progress.
     package static let largeBytes: Int = 1 << 20
     /// How that report starts.
     package static let progressPrefix: String = "loading a genesis"
-    private static let lastLarge: Mutex<(version: FileVersion, genesis: Genesis)?> = .init(nil)
 
     public init(_ genesis: Genesis) {
         self.genesis = genesis
     }
 
-    /// Reads the genesis in `file`.
+    /// Parses and hashes the whole genesis in `file`. For a network's own file, use `GenesisSummary`.
     public init(file: String) throws(ConfigurationError) {
-        if let known = Self.lastLarge.withLock({ $0 }), known.version == FileVersion(of: file) {
-            self.init(known.genesis)
-            return
-        }
-        let version: FileVersion? = FileVersion(of: file)
-        let text: Bytes = try SettingsFile.read(file, bytesMax: Self.bytesMax)
-        // After an error the file is read as a whole, so that the message has the right line.
-        if let (accounts, rest) = AllocationLines.read(text),
-            let found = try? Self(
-                document: JSONValue(settings: rest, file: file, limits: .state), adding: accounts, file: file)
-        {
-            self = found
-        } else {
-            let document: JSONValue = try .init(settings: text, file: file, limits: .state)
-            do { self = try Self(document: document, file: file) } catch {
-                throw error.placed { JSONParser.place(of: $0, in: text) }
-            }
-        }
-        remember(as: version)
+        try self.init(text: Self.text(of: file), file: file)
     }
 
-    private func remember(as version: FileVersion?) {
-        Self.lastLarge.withLock { $0 = version.flatMap { $0.size >= Self.largeBytes ? ($0, genesis) : nil } }
+    init(text: Bytes, file: String) throws(ConfigurationError) {
+        genesis = try Self.parse(text, file: file, Self.genesis)
     }
 
     /// Reads a parsed document; `file` names it in errors.
     public init(document: JSONValue, file: String) throws(ConfigurationError) {
-        try self.init(document: document, adding: [], file: file)
+        genesis = try Self.genesis(UncheckedGenesis.format.load(document, file: file), file: file)
     }
 
-    private init(document: JSONValue, adding accounts: [GenesisAccount], file: String) throws(ConfigurationError) {
-        let fields: UncheckedGenesis = try UncheckedGenesis.format.load(document, file: file)
-        let council: Council
-        do throws(CouncilError) {
-            council = try Council(fields.council)
-        } catch {
-            throw .wrong(file: file, keyPath: "council", expected: "a valid council", found: "\(error)")
-        }
-        do throws(GenesisError) {
-            genesis = try Genesis(
+    /// Takes everything but the accounts from `outline`, and parses those in `text` at their first use.
+    ///
+    /// - Precondition: `text` is a valid genesis file with this outline and state root.
+    init(outline: JSONValue, stateRoot: Hash32, accountsIn text: Bytes, file: String) throws(ConfigurationError) {
+        let fields: UncheckedGenesis = try UncheckedGenesis.format.load(outline, file: file)
+        genesis = try fields.validated(file: file) { council throws(GenesisError) in
+            try Genesis(
                 rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
-                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: accounts + fields.alloc)
-        } catch {
-            throw .wrong(file: file, keyPath: "", expected: "a valid genesis", found: "\(error)")
+                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, stateRoot: stateRoot
+            ) {
+                do throws(ConfigurationError) { return try Self.parse(text, file: file, Self.accounts) } catch {
+                    preconditionFailure("\(GenesisSummary.fileName) has the digest of an invalid file: \(error)")
+                }
+            }
         }
     }
 
-    public func write(to file: String) throws(ConfigurationError) {
-        guard genesis.start.stateFile != nil, var others = json(with: []).object else {
-            return try SettingsFile.write(json.json(pretty: true), to: file)
+    static func text(of file: String) throws(ConfigurationError) -> Bytes {
+        try SettingsFile.read(file, bytesMax: bytesMax)
+    }
+
+    private static func parse<Value>(
+        _ text: Bytes, file: String, _ make: (UncheckedGenesis, String) throws(ConfigurationError) -> Value
+    ) throws(ConfigurationError) -> Value {
+        // After an error the file is read as a whole, so that the message has the right line.
+        if let (accounts, rest) = AllocationLines.read(text),
+            var fields = try? UncheckedGenesis.format.load(
+                JSONValue(settings: rest, file: file, limits: .state), file: file)
+        {
+            fields.alloc = accounts + fields.alloc
+            if let found = try? make(fields, file) { return found }
         }
+        let document: JSONValue = try .init(settings: text, file: file, limits: .state)
+        do throws(ConfigurationError) {
+            return try make(UncheckedGenesis.format.load(document, file: file), file)
+        } catch {
+            throw error.placed { JSONParser.place(of: $0, in: text) }
+        }
+    }
+
+    private static func genesis(_ fields: UncheckedGenesis, file: String) throws(ConfigurationError) -> Genesis {
+        try fields.validated(file: file) { council throws(GenesisError) in
+            try Genesis(
+                rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
+                gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: fields.alloc)
+        }
+    }
+
+    private static func accounts(_ fields: UncheckedGenesis, file: String) throws(ConfigurationError)
+        -> [GenesisAccount]
+    {
+        try fields.validated(file: file) { council throws(GenesisError) in
+            try Genesis.allAccounts(given: fields.alloc, fields.rules, council)
+        }
+    }
+
+    /// The content of the file, which `GenesisSummary` writes.
+    var text: Bytes {
+        guard genesis.start.stateFile != nil, var others = outline.object else { return json.json(pretty: true) }
         others["alloc"] = nil
         let rest: Bytes = JSONValue.object(others).json(pretty: true)
-        try SettingsFile.write(AllocationLines.text(of: genesis.writtenAccounts, followedBy: rest), to: file)
-        remember(as: FileVersion(of: file))
+        return AllocationLines.text(of: genesis.writtenAccounts, followedBy: rest)
     }
+
+    /// The document with an empty `alloc`.
+    var outline: JSONValue { json(with: []) }
 
     /// The document that `init(document:file:)` reads.
     public var json: JSONValue { json(with: genesis.writtenAccounts) }
@@ -134,6 +154,23 @@ private struct UncheckedGenesis: JSONDocument {
         fields.defaulted("gasLimit", \.gasLimit, .unsigned)
         fields.defaulted("baseFeePerGas", \.baseFeePerGas, .amount)
         fields.check { file, _ in file.rules.chainID = file.chainID }
+    }
+
+    /// Validates the council, and reports an error of `make` as one of `file`.
+    func validated<Value>(file: String, _ make: (Council) throws(GenesisError) -> Value) throws(ConfigurationError)
+        -> Value
+    {
+        let valid: Council
+        do throws(CouncilError) {
+            valid = try Council(council)
+        } catch {
+            throw .wrong(file: file, keyPath: "council", expected: "a valid council", found: "\(error)")
+        }
+        do throws(GenesisError) {
+            return try make(valid)
+        } catch {
+            throw .wrong(file: file, keyPath: "", expected: "a valid genesis", found: "\(error)")
+        }
     }
 
     private struct MemberFields {

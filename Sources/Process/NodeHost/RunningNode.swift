@@ -79,7 +79,7 @@ package struct RunningNode: Sendable {
     static func start(
         _ settings: NodeConfiguration, _ setup: Setup, neighbours: (any LaunchedNetwork)?, log: Logger
     ) async throws -> RunningNode {
-        let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
+        let genesis = try GenesisSummary.genesis(in: settings.genesisPath).spec(features: InstalledFeatures.all)
         let key = try NodeKeyFile.read(settings.keyPath)
         try check(settings, key, genesis)
         try FileManager.default.createDirectory(atPath: settings.dataDirectory, withIntermediateDirectories: true)

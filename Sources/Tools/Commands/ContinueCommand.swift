@@ -62,7 +62,7 @@ struct ContinueCommand: ResultCommand {
     private func perform() throws -> Decision {
         let settings = try configuration.settings()
         let key = try NodeKeyFile.read(settings.keyPath)
-        let genesis = try GenesisFile(file: settings.genesisPath).genesis
+        let genesis = try GenesisSummary.genesis(in: settings.genesisPath)
         let file = DecisionFile(path: decision)
         if sign {
             let signed = try file.read().signed(by: key, of: genesis.identity)

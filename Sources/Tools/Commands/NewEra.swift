@@ -24,7 +24,7 @@ struct NewEra {
     private func openDisks() throws -> [(disk: NodeDisk, key: NodeKey)] {
         var disks: [(disk: NodeDisk, key: NodeKey)] = []
         for settings in configurations {
-            let genesis = try GenesisFile(file: settings.genesisPath).genesis
+            let genesis = try GenesisSummary.genesis(in: settings.genesisPath)
             let key = try NodeKeyFile.read(settings.keyPath)
             disks.append((try NodeDisk.open(stopped: settings, of: genesis, key: key), key))
         }

@@ -17,9 +17,13 @@ extension LocalNetwork {
     func changed(
         to wishes: Up.Wishes, _ report: (String) -> Void
     ) throws(TestnetError) -> LocalNetwork {
-        let genesis = try genesis()
+        let genesis: Genesis = try configured { () throws(ConfigurationError) in
+            try GenesisSummary.refresh(for: folder.genesisPath)
+        }
         let network = try adopting(genesis, report)
-        let demand = Demand(try decidingAccess(wishes), after: folder.lastManifest, isFork: genesis.pin != nil)
+        // Read once, because its `alloc` may be large.
+        let last: [String: JSONValue] = folder.lastManifest
+        let demand = Demand(try decidingAccess(wishes, after: last), after: last, isFork: genesis.pin != nil)
         // The nodes of a running launcher are added by `add`, which also starts them.
         let canGrow: Bool = wishes.addsNodes && runningNodes.isEmpty
         if let difference = demand.difference(from: network.record, genesis, canGrow: canGrow) {

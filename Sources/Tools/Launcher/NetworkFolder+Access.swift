@@ -43,7 +43,11 @@ extension NetworkFolder {
     }
 
     /// The mnemonic that the last manifest has named.
-    package var namedMnemonic: Secret<String>? { lastManifest[SettingTable.key(\.mnemonic)]?.string.map { Secret($0) } }
+    package var namedMnemonic: Secret<String>? { Self.mnemonic(namedIn: lastManifest) }
+
+    fileprivate static func mnemonic(namedIn manifest: [String: JSONValue]) -> Secret<String>? {
+        manifest[SettingTable.key(\.mnemonic)]?.string.map { Secret($0) }
+    }
 }
 
 extension LocalNetwork {
@@ -57,12 +61,13 @@ extension LocalNetwork {
 
     /// The options of this existing chain, with its token if that has to be written.
     ///
+    /// - Parameter last: The directory's `lastManifest`.
     /// - Throws: If the change would leave this chain or a descendant unprotected.
-    func decidingAccess(_ wishes: Up.Wishes) throws(TestnetError) -> Up.Wishes {
+    func decidingAccess(_ wishes: Up.Wishes, after last: [String: JSONValue]) throws(TestnetError) -> Up.Wishes {
         let key: String = SettingTable.key(\.rpcToken)
         var request: Access.Request = wishes.accessRequest
-        request.mnemonic = request.mnemonic ?? folder.namedMnemonic
-        if wishes.manifest == nil, folder.lastManifest[key] == false { request.isExposed = false }
+        request.mnemonic = request.mnemonic ?? NetworkFolder.mnemonic(namedIn: last)
+        if wishes.manifest == nil, last[key] == false { request.isExposed = false }
         let old: Access = access
         let new: Access = try folder.decide(request, existing: old)
         if new != old { try requireDescendants(accept: new) }

@@ -123,7 +123,7 @@ public struct Provision: Sendable {
         try System.makeDirectory(folder.path)
         try folder.write(manifest.fork, manifest.pinned)
         if manifest.isForDevelopment { try folder.write(baseline) }
-        try configured { () throws(ConfigurationError) in try GenesisFile(genesis).write(to: folder.genesisPath) }
+        try configured { () throws(ConfigurationError) in try GenesisSummary.write(genesis, to: folder.genesisPath) }
         for (index, node) in nodes.enumerated() {
             try System.makeDirectory(folder.directory(of: node.name))
             try configured { () throws(ConfigurationError) in

@@ -44,7 +44,7 @@ extension Processes {
         @Test
         func `holds with the genesis file beside it, and says all there is to know`() async throws {
             try put(proof.rlp, "proof")
-            try GenesisFile(genesis).write(to: "\(folder.path)/genesis.json")
+            try GenesisSummary.write(genesis, to: "\(folder.path)/genesis.json")
             #expect(
                 try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() == ["genesis.json", "proof"])
             let run = try await verifyFault("proof", "--genesis", "genesis.json")
@@ -71,7 +71,7 @@ extension Processes {
 
         @Test
         func `is refused where it shows nothing, and unreadable where something is missing`() async throws {
-            try GenesisFile(genesis).write(to: "\(folder.path)/genesis.json")
+            try GenesisSummary.write(genesis, to: "\(folder.path)/genesis.json")
             var bytes = proof.rlp
             bytes[bytes.count - 1] ^= 1
             try put(bytes, "changed")

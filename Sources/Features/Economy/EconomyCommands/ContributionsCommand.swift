@@ -30,7 +30,7 @@ struct ContributionsCommand: CheckCommand, FormattedCommand {
         let network = try options.network()
         let record = try node.map { try network.record.node($0) } ?? network.record.nodes[0]
         let settings = try NodeConfiguration(file: network.folder.configPath(of: record.name))
-        let chain = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
+        let chain = try GenesisSummary.genesis(in: settings.genesisPath).spec(features: InstalledFeatures.all)
         guard let economy = chain.rules.economy else {
             throw TestnetError.operation(
                 "this chain pays no contribution rewards", reason: "it was created without an economy (`up --economy`)")

@@ -99,7 +99,7 @@ struct Snapshots {
     private func copyTree(_ folder: NetworkFolder, to target: String) throws -> [Height] {
         try files.createDirectory(atPath: target, withIntermediateDirectories: true)
         let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
-        for file in ["genesis.json", NetworkFolder.deletedChainsName, ForkSettings.keyName]
+        for file in ["genesis.json", GenesisSummary.fileName, NetworkFolder.deletedChainsName, ForkSettings.keyName]
         where files.fileExists(atPath: "\(folder.path)/\(file)") {
             try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
         }
@@ -148,7 +148,7 @@ struct Snapshots {
 
     /// - Throws: If the folder has a child chain. Restoring only that would bring back KLAY that was withdrawn.
     static func requireRoot(_ folder: NetworkFolder) throws {
-        guard try GenesisFile(file: folder.genesisPath).genesis.rules.parent != nil else { return }
+        guard try GenesisSummary.genesis(in: folder.genesisPath).rules.parent != nil else { return }
         throw TestnetError.operation(
             "a child chain has no snapshots of its own", reason: "a snapshot of the root chain includes it")
     }

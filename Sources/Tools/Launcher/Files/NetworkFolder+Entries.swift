@@ -139,7 +139,7 @@ extension NetworkFolder {
     /// The files that define one chain, besides the nodes' data.
     static let chainFiles: [ListedEntry] = list(
         ListedEntry.files("genesis.json", ChainBaseline.fileName, ForkSettings.keyName, EarlierChains.snapshotsName),
-        ListedEntry.database(StateArchive.fileName))
+        ListedEntry.files(GenesisSummary.fileName), ListedEntry.database(StateArchive.fileName))
 
     /// What a restored snapshot replaces, even if it has nothing of that name.
     package var chainEntries: [ListedEntry] {

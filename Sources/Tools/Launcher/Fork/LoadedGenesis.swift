@@ -80,7 +80,7 @@ extension TestnetManifest {
 }
 
 extension NetworkFolder {
-    func genesis() throws(ConfigurationError) -> Genesis { try GenesisFile(file: genesisPath).genesis }
+    func genesis() throws(ConfigurationError) -> Genesis { try GenesisSummary.genesis(in: genesisPath) }
 
     package var archivePath: String { "\(path)/\(StateArchive.fileName)" }
     var baselinePath: String { "\(path)/\(ChainBaseline.fileName)" }

@@ -23,7 +23,7 @@ package struct GenesisReplacement: Sendable {
 
     /// The files that belong to one chain, besides the nodes' data.
     private static let chainFiles: [String] = [
-        "genesis.json", ChainBaseline.fileName, StateArchive.fileName, ForkSettings.keyName,
+        "genesis.json", GenesisSummary.fileName, ChainBaseline.fileName, StateArchive.fileName, ForkSettings.keyName,
         EarlierChains.snapshotsName,
     ]
 
@@ -111,7 +111,7 @@ package struct GenesisReplacement: Sendable {
             Self.genesis(after: old, with: baseline.accounts ?? old.accounts, manifest, of: network.record))
         try draft.write(manifest.fork, manifest.pinned)
         try draft.write(next)
-        try GenesisFile(genesis).write(to: draft.genesisPath)
+        try GenesisSummary.write(genesis, to: draft.genesisPath)
         return warnings
     }
 
@@ -219,7 +219,7 @@ package struct GenesisReplacement: Sendable {
     private func replaceFiles(returningTo chain: Int?) throws {
         let source: String? = chain.map(earlier.directory)
         if let source { try shareChainFiles(of: source, with: draft.path) }
-        let genesis: Genesis = try GenesisFile(file: draft.genesisPath).genesis
+        let genesis: Genesis = try GenesisSummary.genesis(in: draft.genesisPath)
         var record: NetworkRecord = try folder.record()
         record.adopt(genesis)
         try record.write(to: draft, configuredIn: folder)

@@ -39,7 +39,10 @@ extension LocalNetwork: NetworkView {
     private static let knownRules: Memo<Hash32, ChainRules> = .init(generationMax: 64)
 
     package func rules() throws(TestnetError) -> ChainRules {
-        try Self.knownRules.value(for: record.genesisHash) { () throws(TestnetError) in try genesis().rules }
+        try Self.knownRules.value(for: record.genesisHash) { () throws(TestnetError) in
+            if let rules = GenesisSummary.rules(of: record.genesisHash, besides: folder.genesisPath) { return rules }
+            return try genesis().rules
+        }
     }
 
     package func loadGenesis() throws(TestnetError) -> Genesis { try genesis() }
