@@ -46,7 +46,7 @@ struct NodeStatusReports: ServerStatus {
     func writeMetrics(to text: inout MetricsText) async {
         await node(&text)
         await pool(&text)
-        let verdict: NetworkVerdict = await context.verdict()
+        let verdict: NetworkVerdict = await context.verdict(.recent(context.node.watchReport()))
         write(verdict.health, to: &text)
         write(verdict.conduct, of: await context.network?.nodes() ?? [], to: &text)
     }

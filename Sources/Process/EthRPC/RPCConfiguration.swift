@@ -62,7 +62,7 @@ public struct RPCConfiguration: Sendable {
     /// Each runs the health checks of one feature.
     package var featureHealthChecks: [@Sendable (RPCContext) async -> [HealthCheck]] = []
     /// Checks all nodes of a launched network. It returns nil if this node cannot query them.
-    package var networkHealth: (@Sendable () async -> NetworkVerdict?)?
+    package var networkHealth: (@Sendable (VerdictAge) async -> NetworkVerdict?)?
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))

@@ -42,7 +42,7 @@ package protocol LaunchedNetwork: NetworkService {
     /// Asks the nodes as the commands do.
     func surveyor() async throws -> Surveyor
     /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.
-    func health() async -> NetworkVerdict?
+    func health(_ age: VerdictAge) async -> NetworkVerdict?
 }
 
 extension LaunchedNetwork {

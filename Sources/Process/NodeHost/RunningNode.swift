@@ -297,7 +297,7 @@ package struct RunningNode: Sendable {
             blockTime: settings.blockTime, timeouts: settings.timeouts,
             idlePeriod: settings.skipsEmptyBlocks ? .milliseconds(settings.idlePeriodMilliseconds) : nil)
         configuration.network = neighbours.map { ObservedNetwork($0, coordinator) }
-        if let neighbours { configuration.networkHealth = { await neighbours.health() } }
+        if let neighbours { configuration.networkHealth = { await neighbours.health($0) } }
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]

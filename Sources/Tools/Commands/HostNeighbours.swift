@@ -10,7 +10,6 @@ import NodeAPI
 import NodeHost
 import Primitives
 import RPCServer
-import Waiting
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
 final class HostNeighbours: LaunchedNetwork {
@@ -19,18 +18,18 @@ final class HostNeighbours: LaunchedNetwork {
     private let dataDirectory: String
     private let hosted: HostedCommands
     private let commands: CommandRun?
-    private let healthChecks: SharedWork<NetworkVerdict?> = SharedWork()
+    private let verdicts: VerdictService
 
     init(_ own: OwnNetwork, _ settings: NodeConfiguration) {
         (self.own, service, dataDirectory) = (own, RosterService(own, settings), settings.dataDirectory)
-        hosted = HostedCommands(own)
+        (hosted, verdicts) = (HostedCommands(own), VerdictService(own))
         commands = own.members.local.map { CommandRun($0, askedOf: own.name) }
     }
 
     private var network: any NetworkView { own.members }
     private var name: String { own.name }
 
-    var methods: [RPCMethod] { service.methods }
+    var methods: [RPCMethod] { service.methods + [verdicts.method] }
     var directory: String? { own.folder?.path }
     var serviceDirectory: String { own.serviceFolder.path }
     var roster: [RosterEntry] { network.entries(of: Links(network).nodes(seenBy: name)) }
@@ -95,15 +94,7 @@ final class HostNeighbours: LaunchedNetwork {
 
     func surveyor() async throws -> Surveyor { try await own.refreshedView().surveyor() }
 
-    func health() async -> NetworkVerdict? {
-        await healthChecks.result { [self] in
-            guard let view = try? own.view() else { return nil }
-            let health: NetworkHealth = await NetworkHealth(of: view, asking: view.refreshedSurveyor())
-            let status: NetworkStatus = health.status
-            return status.diagnosis.survey.nodes.contains { $0.name == name && $0.status != nil }
-                ? NetworkVerdict(health.report, status.diagnosis.condition, status.conduct) : nil
-        }
-    }
+    func health(_ age: VerdictAge) async -> NetworkVerdict? { await verdicts.verdict(age) }
 
     func nodes() async -> [NetworkNode] {
         let areProcesses = hasOwnProcesses

@@ -5,6 +5,7 @@ import re
 import unittest
 import urllib.request
 
+from support.client import wait_until
 from support.network import Network
 from support.paths import REPOSITORY
 from support.program import run
@@ -77,7 +78,7 @@ class Sample(Case):
 
             self.assertEqual(missed(), {"cn1": 0, "cn2": 0, "cn3": 0, "cn4": 0})
             network.run("inject", "silent-proposer", "--node", "cn3", "--wait", "60s")
-            self.assertGreaterEqual(missed()["cn3"], 1)
+            wait_until("a missed turn in the metrics", lambda: missed()["cn3"] >= 1)
             conduct = network.clients[0]("council_conduct")
             self.assertEqual([network.names[node.lower()] for node in conduct["witnesses"]], ["rn1"])
 

@@ -65,7 +65,7 @@ import Testing
         let verdict: HealthReport = HealthReport(
             [HealthCheck("nodes", [.down("cn3", isRanger: false, .paused)])], validatorGroups: [["cn1", "cn2"]])
         try await TestServer.run { configuration in
-            configuration.networkHealth = { hasVerdict ? NetworkVerdict(verdict) : nil }
+            configuration.networkHealth = { _ in hasVerdict ? NetworkVerdict(verdict) : nil }
         } _: { world in
             let report: HealthReport = try .init(json: await world.result("council_health"))
             #expect(hasVerdict ? report == verdict : report.summary == "unknown: could not check nodes")

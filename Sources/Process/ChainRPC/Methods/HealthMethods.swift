@@ -10,16 +10,16 @@ import RPCServer
 
 func healthMethods(_ context: RPCContext) -> [RPCMethod] {
     [
-        .asking(CouncilAPI.health) { await context.verdict() },
-        .asking(CouncilAPI.conduct) { await context.verdict().conduct },
+        .asking(CouncilAPI.health) { await context.verdict(.fresh) },
+        .asking(CouncilAPI.conduct) { await context.verdict(.fresh).conduct },
         .asking(CouncilAPI.nodeHealth) { HealthReport(await context.nodeChecks()) },
     ]
 }
 
 extension RPCContext {
     /// The verdict on the network. A node that does not know the addresses of the others has only its own checks.
-    func verdict() async -> NetworkVerdict {
-        if let verdict = await networkHealth?() { return verdict }
+    func verdict(_ age: VerdictAge) async -> NetworkVerdict {
+        if let verdict = await networkHealth?(age) { return verdict }
         var own: CouncilConduct = .init()
         (own.witnesses, own.validators) = ([identity?.address].compactMap(\.self), await conduct())
         let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in its roster"

@@ -89,7 +89,7 @@ package final class RPCContext: ChainQueries {
         return checks
     }
 
-    package var networkHealth: (@Sendable () async -> NetworkVerdict?)? { configuration.networkHealth }
+    package var networkHealth: (@Sendable (VerdictAge) async -> NetworkVerdict?)? { configuration.networkHealth }
 
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {

@@ -24,6 +24,13 @@ package enum CouncilAPI {
             + "degraded or failing), the findings, the checks that were run, and the condition of the chain.",
         result: "object", NetworkVerdict.format)
 
+    package static let recentHealth: MethodDeclaration<(Address, Hash32), NetworkVerdict?> = .init(
+        NetworkMethod.council_recentHealth,
+        "Returns council_health with council_conduct, up to two seconds old if the calling node's state still has this "
+            + "digest. Null if that node does not respond. Nodes use it for their metrics.",
+        .required("node", .addressArgument), .required("digest", .hashArgument), result: "object or null",
+        .nullable(NetworkVerdict.formatWithConduct))
+
     package static let conduct: MethodDeclaration<Void, CouncilConduct> = .init(
         NetworkMethod.council_conduct,
         "Returns the conduct of each validator according to all rangers, as health and the metrics show it.",

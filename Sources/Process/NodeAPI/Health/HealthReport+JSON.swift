@@ -74,6 +74,14 @@ extension ChainCondition: JSONDocument {
     }
 }
 
+/// How old a `NetworkVerdict` may be.
+package enum VerdictAge: Sendable {
+    /// It is computed after the request.
+    case fresh
+    /// It may be shared with other nodes for a short time, while it agrees with this present report of the asking node.
+    case recent(WatchReport)
+}
+
 /// What a node has found by asking all nodes.
 package struct NetworkVerdict: JSONDocument {
     package var health: HealthReport
@@ -88,5 +96,11 @@ package struct NetworkVerdict: JSONDocument {
     package static let format: JSONFormat<Self> = .object("NetworkHealth", blank: .init(HealthReport([]))) { fields in
         fields.inline(\.health, HealthReport.format)
         fields.required("chain", \.chain, ChainCondition.format)
+    }
+
+    static let formatWithConduct: JSONFormat<Self> = .object("RecentHealth", blank: .init(HealthReport([]))) { fields in
+        fields.required("health", \.health, HealthReport.format)
+        fields.required("chain", \.chain, ChainCondition.format)
+        fields.required("conduct", \.conduct, CouncilConduct.format)
     }
 }
