@@ -68,6 +68,6 @@ extension [HeightView] {
 
     /// Replaces the addresses of nodes, whole or shortened, by their names.
     package func naming(_ text: String) -> String {
-        reduce(text) { $0.replacing($1.address.hex, with: $1.name).replacing($1.address.short, with: $1.name) }
+        reduce(into: AddressNames()) { $0.add(node: $1.address, as: $1.name) }.naming(text)
     }
 }

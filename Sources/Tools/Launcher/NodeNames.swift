@@ -1,21 +1,17 @@
 import Chain
 internal import Configuration
-internal import Crypto
+internal import Incidents
 internal import Primitives
 
 extension [NodeRecord] {
     /// `text` with the names of nodes in the place of their addresses, whole or shortened as in logs.
-    package func naming(_ text: String) -> String {
-        reduce(text) { text, node in
-            var names: [(address: String, name: String)] = []
-            if let reward = node.rewardAddress {
-                names = [reward.hex, reward.checksummed].map { ($0, "\(node.name)'s account") }
-            }
-            // Logs introduce a node by both.
-            names.append(("\(node.name) (\(node.address.short))", node.name))
-            // Whole ones first: they begin like the short one.
-            names += [node.address.hex, node.address.checksummed, node.address.short].map { ($0, node.name) }
-            return names.reduce(text) { $0.replacing($1.address, with: $1.name) }
+    package func naming(_ text: String) -> String { addressNames.naming(text) }
+
+    /// The names of the nodes and of their reward accounts. Keep it to name many texts.
+    var addressNames: AddressNames {
+        reduce(into: AddressNames()) { names, node in
+            if let reward = node.rewardAddress { names.add(account: reward, as: "\(node.name)'s account") }
+            names.add(node: node.address, as: node.name)
         }
     }
 }

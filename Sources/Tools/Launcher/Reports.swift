@@ -84,12 +84,8 @@ public enum Reports {
 
     /// An explanation for people, with names in the place of addresses that belong to the network.
     package static func explanation(_ text: [String], _ network: any NetworkView) -> [String] {
-        let accounts = network.accountNames
-        return text.map { line in
-            let named = accounts.reduce(network.record.nodes.naming(line)) { line, account in
-                line.replacing(account.address.hex, with: account.name)
-            }
-            return Invocation.pastable(WatchFrame.cut(named, 1_000), in: network.location)
-        }
+        var names: AddressNames = network.record.nodes.addressNames
+        for (address, name) in network.accountNames { names.add(account: address, as: name) }
+        return text.map { Invocation.pastable(WatchFrame.cut(names.naming($0), 1_000), in: network.location) }
     }
 }

@@ -19,5 +19,10 @@ struct `The names of nodes` {
             #expect(nodes.naming("signed by \(text).") == "signed by cn3.")
         }
         for text in [reward.hex, reward.checksummed] { #expect(nodes.naming("to \(text)") == "to cn3's account") }
+        #expect(nodes.naming("\(address.short)→\(address.hex),0x") == "cn3→cn3,0x")
+        #expect(nodes.naming("cn4 (\(address.short))") == "cn4 (cn3)")
+        // A hash or another address that begins with the same digits is not the node.
+        let others: [String] = [address.hex + String(repeating: "0", count: 24), address.hex.dropLast() + "0"]
+        for text in others + ["", "0", "0x"] { #expect(nodes.naming(text) == text) }
     }
 }
