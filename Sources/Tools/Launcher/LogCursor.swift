@@ -1,66 +1,63 @@
-import Platform
-import Primitives
-
-/// Reads the lines that another process appends to a log, also across a rotation.
-package struct LogCursor: Sendable {
+/// A position in a log that another process appends to and rotates. It reads the lines before and after that position.
+///
+/// It keeps its files open, so a rotation cannot take unread lines away or give their inode to a new file.
+struct LogCursor {
     private let path: String
-    /// Nil while there is no file.
-    private var inode: UInt64?
+    private let open: (String) -> LogFile?
+    /// The file that contains the position, after its predecessor if it has one.
+    private var files: [LogFile] = []
     private var offset: UInt64 = 0
-    private var partialLine: Bytes = []
 
-    /// Begins at the first line.
-    package init(_ path: String) { self.path = path }
+    /// `log.1` and `log`.
+    private static let filesMax: Int = 2
+    private static let openAttemptsMax: Int = 8
 
-    /// Begins at the present end.
-    package init(atEndOf path: String) {
-        self.path = path
-        if let file = LogFile(path) { (inode, offset) = (file.inode, file.size) }
+    /// Begins at the current end of the log.
+    ///
+    /// - Parameters:
+    ///   - follows: Whether `nextLines` will be called. A last line without a newline is then left to it.
+    ///   - open: Tests rotate the log between its calls.
+    init(atEndOf path: String, follows: Bool, open: @escaping (String) -> LogFile? = LogFile.init) {
+        (self.path, self.open) = (path, open)
+        files = openFiles()
+        offset = files.last.map { follows ? $0.endOfWholeLines : $0.size } ?? 0
     }
 
-    /// The whole lines that are new since the last call.
-    package mutating func nextLines() -> [String] {
-        guard let file = LogFile(path) else { return [] }
-        if file.inode != inode || file.size < offset {
-            // After two rotations, the previous file is new as a whole.
-            if inode != nil, file.inode != inode, let previous = LogFile(path + LogRotation.previousSuffix) {
-                partialLine += previous.read(from: previous.inode == inode ? offset : 0)
-            }
-            (inode, offset) = (file.inode, 0)
+    /// The last `count` lines before the position, or all of them if there are fewer.
+    func lastLines(_ count: Int) -> [String] {
+        files.reversed().reduce([]) { later, file in
+            file.lastLines(count - later.count, before: file === files.last ? offset : file.size) + later
         }
-        let new: Bytes = file.read(from: offset)
-        offset += UInt64(new.count)
-        partialLine += new
-        guard let end = partialLine.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
-        defer { partialLine.removeFirst(end + 1) }
-        return partialLine[..<end].split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
-    }
-}
-
-/// An open log, which stays the same file if its writer rotates it.
-package final class LogFile {
-    let inode: UInt64
-    /// When it was opened.
-    package let size: UInt64
-    private let descriptor: Int32
-
-    /// Nil if there is no such file.
-    package init?(_ path: String) {
-        let file: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        var status: stat = stat()
-        guard file >= 0 else { return nil }
-        _ = unsafe fstat(file, &status)
-        (descriptor, inode, size) = (file, UInt64(status.st_ino), UInt64(status.st_size))
     }
 
-    deinit { close(descriptor) }
-
-    /// The bytes from `start` to `size`, but at most a full log.
-    func read(from start: UInt64) -> Bytes {
-        guard start < size else { return [] }
-        let count: Int = Int(min(size - start, UInt64(LogRotation.defaultBytesMax)))
-        return unsafe Bytes(unsafeUninitializedCapacity: count) { buffer, done in
-            done = max(0, unsafe pread(descriptor, buffer.baseAddress, count, off_t(start)))
+    /// The whole lines after the position, which moves past them.
+    mutating func nextLines() -> [String] {
+        var lines: [String] = []
+        let known: [UInt64] = files.map(\.inode)
+        for successor in openFiles().reversed().prefix(while: { !known.contains($0.inode) }).reversed() {
+            // A file that has a successor no longer grows.
+            lines += advance(to: \.size)
+            (files, offset) = ((files + [successor]).suffix(Self.filesMax), 0)
         }
+        return lines + advance(to: \.endOfWholeLines)
+    }
+
+    private mutating func advance(to end: (LogFile) -> UInt64) -> [String] {
+        guard let file = files.last, file.size != offset else { return [] }
+        let end: UInt64 = end(file)
+        defer { offset = end }
+        // A file that ends before the position was truncated.
+        return file.lines(in: (end < offset ? 0 : offset)..<end)
+    }
+
+    /// `log.1` and `log` as they were at one moment, as far as they exist.
+    private func openFiles() -> [LogFile] {
+        let previousPath: String = path + LogRotation.previousSuffix
+        for _ in 0..<Self.openAttemptsMax {
+            let files: [LogFile?] = [open(previousPath), open(path)]
+            if open(previousPath)?.inode == files[0]?.inode { return files.compactMap(\.self) }
+        }
+        // Fewer lines are better than lines with a gap.
+        return open(path).map { [$0] } ?? []
     }
 }

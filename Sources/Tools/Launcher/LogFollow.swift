@@ -1,6 +1,6 @@
 internal import ChainClient
 internal import Configuration
-internal import Crypto
+internal import Incidents
 internal import Primitives
 internal import Waiting
 
@@ -8,33 +8,38 @@ internal import Waiting
 public struct LogFollow: Sendable {
     let network: LocalNetwork
     let nodes: [NodeProcess]
+    private let names: AddressNames
 
-    public init(_ network: LocalNetwork, of nodes: [NodeProcess]) { (self.network, self.nodes) = (network, nodes) }
+    public init(_ network: LocalNetwork, of nodes: [NodeProcess]) {
+        (self.network, self.nodes, names) = (network, nodes, network.record.nodes.addressNames)
+    }
 
     /// Prints the last `lines` of each node, prefixed with its name if there are several.
     ///
     /// - Parameter follow: Goes on printing until Ctrl-C.
     public func run(lines: Int, follow: Bool) async {
-        var cursors: [LogCursor] = []
-        for node in nodes {
-            let path = network.folder.logPath(of: node.name)
-            cursors.append(LogCursor(atEndOf: path))
-            let tail = LogTail(path: path, lines: lines).lines
-            for line in tail { show(line, of: node) }
-            if tail.isEmpty, lines > 0 { Console.complain("\(node.name) has logged nothing yet (\(path))\n") }
+        guard follow else {
+            for node in nodes { showTail(of: node, lines: lines, follows: false) }
+            return
         }
-        guard follow else { return }
-        let start = cursors
-        await untilInterrupted { if Console.endWithOutput() { await self.follow(from: start) } }
+        await untilInterrupted { if Console.endWithOutput() { await self.follow(lines: lines) } }
+    }
+
+    /// - Returns: The position after the lines that were printed.
+    @discardableResult
+    private func showTail(of node: NodeProcess, lines: Int, follows: Bool) -> LogCursor {
+        let path: String = network.folder.logPath(of: node.name)
+        let cursor: LogCursor = LogCursor(atEndOf: path, follows: follows)
+        let tail: [String] = cursor.lastLines(lines)
+        for line in tail { show(line, of: node) }
+        if tail.isEmpty, lines > 0 { Console.complain("\(node.name) has logged nothing yet (\(path))\n") }
+        return cursor
     }
 
     /// A line for people: with the names of nodes, and without the module that logs.
     private func show(_ line: String, of node: NodeProcess) {
         let prefix = nodes.count > 1 ? "\(node.name) | " : ""
-        let named = network.record.nodes.reduce(network.record.nodes.naming(line)) { line, node in
-            line.replacing(node.address.checksummed, with: node.name)
-        }
-        Console.print(prefix + Self.withoutModule(named))
+        Console.print(prefix + Self.withoutModule(names.naming(line)))
     }
 
     /// "TIME info cn1: [NodeHost] text" becomes "TIME info cn1: text".
@@ -46,8 +51,8 @@ public struct LogFollow: Sendable {
         return String(line[...start.lowerBound] + line[module.endIndex...].dropFirst())
     }
 
-    private func follow(from start: [LogCursor]) async {
-        var cursors: [LogCursor] = start
+    private func follow(lines: Int) async {
+        var cursors: [LogCursor] = nodes.map { showTail(of: $0, lines: lines, follows: true) }
         repeat {
             for (index, node) in nodes.enumerated() {
                 for line in cursors[index].nextLines() { show(line, of: node) }
