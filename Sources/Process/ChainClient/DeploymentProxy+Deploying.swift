@@ -8,16 +8,37 @@ extension DeploymentProxy {
     /// How long to wait for another sender that may be deploying the same contract.
     private static let raceTimeout = Duration.seconds(5)
 
-    /// Does nothing if the contract exists. Deploys the proxy first if that is missing.
-    package func deploy(_ code: Bytes, on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
-        if try await chain.code(of: address(of: code), at: .latest).isEmpty {
-            try await chain.genesis().rules.requireShippedContracts()
+    /// Deploys those of the contracts that do not exist, in one block if they fit. A contract may depend on earlier ones.
+    /// Deploys the proxy first if that is missing.
+    package func deploy(_ codes: [Bytes], on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
+        var missing: [Bytes] = []
+        for code in codes where try await chain.code(of: address(of: code), at: .latest).isEmpty {
+            missing.append(code)
         }
-        try await create(address(of: code), on: chain) { () async throws(ChainError) in
-            try await create(own, on: chain) { () async throws(ChainError) in try await install(on: chain, from: payer)
+        guard !missing.isEmpty else { return }
+        try await chain.genesis().rules.requireShippedContracts()
+        try await create(own, on: chain) { () async throws(ChainError) in try await install(on: chain, from: payer) }
+        if missing.count > 1 { try await sendTogether(missing, on: chain, from: payer) }
+        // A contract that is still missing is sent alone, which reports why it fails.
+        for code in missing {
+            try await create(address(of: code), on: chain) { () async throws(ChainError) in
+                try await chain.send(call(deploying: code), from: payer)
             }
-            try await chain.send(call(deploying: code), from: payer)
         }
+    }
+
+    /// Submits deployments with consecutive nonces until the node rejects one, and waits for their blocks. Gas is
+    /// estimated in the pending state, which includes the earlier ones. The caller checks which contracts exist.
+    private func sendTogether(_ codes: [Bytes], on chain: ChainClient, from payer: AccountKey) async throws(ChainError)
+    {
+        var sender: TransactionSender = TransactionSender(key: payer)
+        for code in codes {
+            do throws(ChainError) { try await sender.submit(call(deploying: code), on: chain) } catch {
+                guard !error.isUnavailable, error != .cancelled else { throw error }
+                break
+            }
+        }
+        _ = try await chain.settle(&sender)
     }
 
     private func install(on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {

@@ -12,6 +12,9 @@ from support.vyper_contracts import compiled
 
 NOT_A_TOKEN = "@external\ndef nothing():\n    pass\n"
 
+# Two blueprints of wrapped tokens, and the contract that creates the bridge.
+CONTRACTS_PER_CHAIN = 3
+
 
 class Transfers(Networks):
     @classmethod
@@ -193,28 +196,29 @@ class Deployment(Networks):
         ranger = self.node("children/game", 1)
         ranger.wait("account 0 has KLAY", lambda: ranger.eth.get_balance(self.owner))
         self.firetower("stop", "cn1", "--child", "game")
+        sent = ranger.eth.get_transaction_count(self.owner) + CONTRACTS_PER_CHAIN
         deploying = self.start("bridge", "deploy")
-        self.assertIn("child chain", [deploying.stdout.readline() for _ in range(2)][1])
+        self.addCleanup(deploying.kill)
+        ranger.wait("all deployments are pending", lambda: ranger.eth.get_transaction_count(self.owner, "pending") == sent)
+        poll_command("the parent has the bridge", lambda: self.bridge("status")["state"] == "incomplete")
         deploying.kill()
         deploying.communicate()
-        self.firetower("start", "cn1", "--child", "game")
-        sent = ranger.eth.get_transaction_count(self.owner, "pending")
-        child.wait("the killed command's transaction", lambda: child.eth.get_transaction_count(self.owner) >= sent)
-        self.assertEqual(self.bridge("status")["state"], "incomplete")
         self.refused("no bridge on the child chain", *order)
-
-        child.wait("account 1 has KLAY", lambda: child.eth.get_balance(self.friend))
-        self.firetower("stop", "rn1", "--child", "game")
-        self.assertIn("start rn1", self.firetower("bridge", "deploy", "--account", 1, "--timeout", "1s", code=IN_FLIGHT)[1])
-        self.refused("not open yet", *order)
-        self.firetower("start", "rn1", "--child", "game")
+        self.firetower("start", "cn1", "--child", "game")
+        child.wait("the killed command's transactions", lambda: child.eth.get_transaction_count(self.owner) == sent)
         nonces = [node.eth.get_transaction_count(self.owner) for node in (self.parent, child)]
         first = self.bridge("deploy")
         self.assertEqual((first["state"], first["parent"]["created"], first["child"]["rpcUrl"]), ("open", False, child.url))
         self.assertEqual([node.eth.get_transaction_count(self.owner) for node in (self.parent, child)], nonces)
 
-        self.add_child("shop")
+        shop = self.add_child("shop")
         self.refused("several child chains (game, shop)", *order)
+        shop.wait("account 1 has KLAY", lambda: shop.eth.get_balance(self.friend))
+        self.firetower("stop", "rn1", "--child", "shop")
+        waiting = ("bridge", "deploy", "--child", "shop", "--account", 1, "--timeout", "1s")
+        self.assertIn("start rn1", self.firetower(*waiting, code=IN_FLIGHT)[1])
+        self.refused("not open yet", *order, "--child", "shop")
+        self.firetower("start", "rn1", "--child", "shop")
         self.assertNotEqual(self.bridge("deploy", "--child", "shop")["address"], first["address"])
         self.bridge(*order, "--child", "shop")
 
@@ -223,6 +227,32 @@ class Deployment(Networks):
         poll_command("the child is frozen", lambda: "frozen" in (self.bridge("status", "--child", "shop")["problem"] or ""))
         self.refused("frozen", *order, "--child", "shop")
         self.refused("frozen", "deploy", "--child", "shop")
+
+
+class ConcurrentDeployment(Networks):
+    def test_one_block_deploys_all_and_a_failed_deployment_is_sent_again(self):
+        child = self.add_child()
+        child.wait("account 0 has KLAY", lambda: child.eth.get_balance(self.owner))
+        self.parent.ask("anvil_setCode", PROXY, child.ask("eth_getCode", PROXY, "latest"))
+        self.parent.ask("evm_mine")
+        self.parent.ask("evm_setIntervalMining", 0)
+        chains = (self.parent, child)
+        goals = [node.eth.get_transaction_count(self.owner) + CONTRACTS_PER_CHAIN for node in chains]
+        deploying = self.start("bridge", "deploy")
+        self.addCleanup(deploying.kill)
+        poll_command("both chains have all deployments, without a block on the parent",
+                     lambda: [node.eth.get_transaction_count(self.owner, "pending") for node in chains] == goals)
+
+        # Another transaction takes the nonce of the first blueprint, so the bridge that needs it reverts.
+        nonce, fee = goals[0] - CONTRACTS_PER_CHAIN, 10**13
+        self.parent.eth.send_transaction({
+            "from": self.owner, "to": self.friend, "nonce": nonce, "gas": 21_000, "maxFeePerGas": fee, "maxPriorityFeePerGas": fee})
+        self.parent.ask("evm_mine")
+        self.assertEqual(self.parent.eth.get_transaction_count(self.owner), goals[0])
+        self.parent.ask("evm_setIntervalMining", 250)
+        self.finish(deploying)
+        self.assertEqual(self.bridge("status")["state"], "open")
+        self.assertEqual([node.eth.get_transaction_count(self.owner) for node in chains], [goals[0] + 2, goals[1]])
 
 
 class InvalidBlocks(Networks):

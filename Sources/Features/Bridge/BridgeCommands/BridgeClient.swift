@@ -138,18 +138,23 @@ struct BridgeClient: Sendable {
         try await requireWorkingLink()
         var missing: [BridgeSide] = []
         for side in [parent, child] where try await !side.hasCode(at: address) { missing.append(side) }
-        for side in missing {
-            if side.role == .child { try await awaitFirstKLAY(timeout: timeout) }
-            try await side.requireGasMoney(sender)
-            report("Deploying the bridge on \(side.name).")
-            do throws(ChainError) {
-                for code in contracts.creationCodes {
-                    try await DeploymentProxy().deploy(code, on: side.chain, from: signer)
+        // Nothing is sent to the child chain either if the account has no KLAY on the parent.
+        if missing.first?.role == .parent { try await parent.requireGasMoney(sender) }
+        for side in missing { report("Deploying the bridge on \(side.name).") }
+        // A failure on one chain does not cancel the other, so that no transaction is left pending.
+        let failures: [BridgeSide.Role: ChainError] = await withTaskGroup(of: (BridgeSide.Role, ChainError?).self) {
+            group in
+            for side in missing {
+                group.addTask {
+                    do throws(ChainError) { try await deploy(on: side, timeout: timeout) } catch {
+                        return (side.role, error)
+                    }
+                    return (side.role, nil)
                 }
-            } catch {
-                throw try await side.explained(error, payer: sender)
             }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
+        if let failure = failures[.parent] ?? failures[.child] { throw failure }
         // The handshake is in flight, also if an earlier command has deployed the contracts.
         Submissions.record(address.hex, advice: "See in \(command("status")) whether the bridge opens.")
         guard
@@ -162,6 +167,19 @@ struct BridgeClient: Sendable {
                     + "Run \(command("deploy")) again to keep waiting")
         }
         return missing.map(\.role)
+    }
+
+    /// The order of the chains does not matter: the contract that is created last greets one that exists.
+    private func deploy(on side: BridgeSide, timeout: Duration) async throws(ChainError) {
+        if side.role == .child {
+            try await awaitFirstKLAY(timeout: timeout)
+            try await side.requireGasMoney(sender)
+        }
+        do throws(ChainError) {
+            try await DeploymentProxy().deploy(contracts.creationCodes, on: side.chain, from: signer)
+        } catch {
+            throw try await side.explained(error, payer: sender)
+        }
     }
 
     /// Accounts on a new child chain get their KLAY by messages from the parent, which may still be in flight. Installing

@@ -49,7 +49,7 @@ struct ChannelFleet: ServiceFleet {
                 "cannot deploy the channel contracts", reason: "the network has no development account")
         }
         try await Submissions.preparing {
-            for code in contracts.creationCodes { try await contracts.proxy.deploy(code, on: chain, from: payer) }
+            try await contracts.proxy.deploy(contracts.creationCodes, on: chain, from: payer)
         }
     }
 

@@ -69,7 +69,7 @@ package struct MarketClient: Sendable {
 
     /// Does nothing if the market is deployed already.
     func deploy() async throws(ChainError) {
-        try await DeploymentProxy().deploy(shipped.creationCode, on: chain, from: payer)
+        try await DeploymentProxy().deploy([shipped.creationCode], on: chain, from: payer)
     }
 
     func task(_ id: UInt64) async throws(ChainError) -> MarketTask { try await market.task(id, on: chain) }

@@ -41,7 +41,7 @@ struct DogecoinDeployment: Sendable {
         ]
         let bridgeCode: Bytes = try Self.code("DogeBridge") + ABIValue.encode(arguments)
         let listCode: Bytes = try Self.code("DogeBridgeList")
-        for code in [blueprint, listCode, bridgeCode] { try await proxy.deploy(code, on: chain, from: market.payer) }
+        try await proxy.deploy([blueprint, listCode, bridgeCode], on: chain, from: market.payer)
         let (bridge, list) = (proxy.address(of: bridgeCode), proxy.address(of: listCode))
         let isNew: Bool = try await !chain.read(DogecoinABI.isListed, bridge, of: list)
         if isNew { try await chain.send(ContractCall(DogecoinABI.add, bridge, to: list), from: market.payer) }

@@ -112,7 +112,7 @@ struct ReserveClient: Sendable {
     }
 
     func deploy() async throws {
-        for code in creationCodes { try await proxy.deploy(code, on: chain, from: dealer) }
+        try await proxy.deploy(creationCodes, on: chain, from: dealer)
     }
 
     var isDeployed: Bool {
