@@ -84,7 +84,7 @@ extension ChainClient {
         var failure: ChainError = .failed("chain \(chainID) has halted", reason: "it has a proven fault")
         for address in addresses {
             let node: RPCClient = NodeSelector.client(address, timeout: options.timeout)
-            let prober: RPCClient = NodeSelector.client(address, timeout: Self.probeTimeout)
+            let prober: RPCClient = NodeSelector.prober(address, timeout: Self.probeTimeout)
             defer { for client in [node, prober] { client.close() } }
             do throws(ChainError) {
                 // A node that has halted would hold the request until its timeout.

@@ -20,6 +20,7 @@ package final class NodeSelector: Sendable {
         var detector = StallDetector()
         /// Where the next search begins, so that all nodes get their turn.
         var nextCandidate = 0
+        var nextPauseCheck: Duration = .zero
     }
 
     private let state: Mutex<State>
@@ -33,6 +34,8 @@ package final class NodeSelector: Sendable {
     /// Per node. A request that the node holds until the next block must not delay the ones that find out why.
     private static let connectionsMax = 4
     private static let probeTimeout = Duration.seconds(2)
+    /// A burst of requests asks the operating system only once whether the current node is paused.
+    private static let pauseCheckInterval: Duration = .milliseconds(10)
     /// How long a node is left alone that throttles without saying for how long.
     package static let restTime: Duration = .seconds(1)
 
@@ -51,7 +54,7 @@ package final class NodeSelector: Sendable {
     }
 
     private static func clients(_ address: RPCAddress, timeout: Duration) -> Clients {
-        (client(address, timeout: timeout), client(address, timeout: min(timeout, probeTimeout), repeatsLost: true))
+        (client(address, timeout: timeout), prober(address, timeout: min(timeout, probeTimeout), repeatsLost: true))
     }
 
     package var now: Duration { clock.now - start }
@@ -97,7 +100,7 @@ package final class NodeSelector: Sendable {
             ($0.choice.current, $0.nodes.count > 1 && $0.detector.beginCheck(at: now))
         }
         let node: RPCClient = self[index].client
-        guard isDue else { return node }
+        guard isDue || isFoundPaused(node) else { return node }
         await probe([index])
         guard let own = withChoice({ $0.members[index].health }) else {
             return await replacement(for: [node.address]) ?? node
@@ -106,6 +109,16 @@ package final class NodeSelector: Sendable {
         let others: [Int] = candidates(besides: [node.address])
         await probe(others)
         return choose(among: [index] + others) ?? node
+    }
+
+    private func isFoundPaused(_ node: RPCClient) -> Bool {
+        guard let isPaused = node.address.process.isPaused else { return false }
+        let isDue: Bool = state.withLock { state in
+            guard state.nodes.count > 1, now >= state.nextPauseCheck else { return false }
+            state.nextPauseCheck = now + Self.pauseCheckInterval
+            return true
+        }
+        return isDue && isPaused()
     }
 
     /// The node that is furthest ahead at this moment, for a request that cannot be repeated at another.
@@ -145,7 +158,7 @@ package final class NodeSelector: Sendable {
     func sendToOthers(_ request: RawRequest) async {
         await withTaskGroup { group in
             for index in candidates(besides: [current.address]) {
-                let client = Self.client(self[index].client.address, timeout: min(timeout, Self.probeTimeout))
+                let client = Self.prober(self[index].client.address, timeout: min(timeout, Self.probeTimeout))
                 // These are only copies. The response of the current node counts.
                 group.addTask { _ = try? await client.call(request) }
             }
@@ -229,10 +242,21 @@ package final class NodeSelector: Sendable {
         throw failure ?? .unavailable(reason: "no node URL was given")
     }
 
-    static func client(_ address: RPCAddress, timeout: Duration, repeatsLost: Bool = false) -> RPCClient {
-        var options = RPCClientOptions()
-        options.repeatsLost = repeatsLost
-        (options.timeout, options.takesPacked, options.connectionsMax) = (timeout, false, connectionsMax)
+    static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+        RPCClient(address, options(timeout: timeout))
+    }
+
+    /// A client for callers that ask several nodes and can do without one. It does not wait for a paused process. It does
+    /// wait for a slow one, which may be the only node that has the latest block or has detected a fault.
+    static func prober(_ address: RPCAddress, timeout: Duration, repeatsLost: Bool = false) -> RPCClient {
+        var options: RPCClientOptions = options(timeout: timeout)
+        (options.repeatsLost, options.failsIfPaused) = (repeatsLost, true)
         return RPCClient(address, options)
+    }
+
+    private static func options(timeout: Duration) -> RPCClientOptions {
+        var options = RPCClientOptions()
+        (options.timeout, options.takesPacked, options.connectionsMax) = (timeout, false, connectionsMax)
+        return options
     }
 }

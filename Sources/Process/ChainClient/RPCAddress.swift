@@ -21,6 +21,7 @@ public struct RPCAddress: Hashable, Sendable {
 
     /// The node to which the server passes each request on. Nil if it responds itself.
     package var relayTarget: RelayTarget?
+    package var process: ServerProcess = ServerProcess()
 
     struct Header: Hashable, Sendable {
         let name, value: String

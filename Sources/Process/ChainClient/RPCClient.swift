@@ -29,6 +29,8 @@ public struct RPCClientOptions: Sendable {
     package var batchMax: Int = 10
     /// Whether `sendInBatches` asks a node that emulates anvil or Hardhat to answer as geth does.
     package var asksForGethDialect: Bool = true
+    /// Whether a call fails at once, instead of at its timeout, if the server's process is known to be paused.
+    var failsIfPaused: Bool = false
     var transport: (any UpstreamTransport)?
 
     public init() {}
@@ -265,6 +267,9 @@ public final class RPCClient: Sendable {
     }
 
     private func exchange(_ question: ServerQuestion) async throws(RPCClientError) -> ServerAnswer {
+        if options.failsIfPaused, address.process.isPaused?() == true {
+            throw .unreachable(endpoint, reason: "its process is paused")
+        }
         if let transport = options.transport {
             let (status, body, retryAfter): Relayed = try await transport.post(question.body)
             let headers: HTTPHeaders = retryAfter.map { ["Retry-After": String($0.components.seconds)] } ?? [:]

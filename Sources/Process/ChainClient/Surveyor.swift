@@ -114,7 +114,7 @@ package struct Surveyor: Sendable {
         await withTaskGroup(of: (Int, Response).self) { group in
             for (index, batch) in nodes.map(requests).enumerated() where !batch.isEmpty {
                 group.addTask {
-                    let client: RPCClient = NodeSelector.client(addresses[index], timeout: timeout)
+                    let client: RPCClient = NodeSelector.prober(addresses[index], timeout: timeout)
                     defer { client.close() }
                     do throws(RPCClientError) { return (index, .success(try await client.mixedBatch(batch))) } catch {
                         return (index, .failure(error))

@@ -259,8 +259,11 @@ class Actions(Table):
         self.assertEqual(world.state(), before, "a request with a used id has had an effect")
 
     def test_refused_requests(self):
-        world = self.world(validators=2, blockTime="400ms")
+        """A channel node refuses if it cannot read the chain. Only the API gets that far if no node responds."""
+        world = self.world(blockTime="400ms")
         self.follow("channel up --settlement-timeout 20", world)
+        request = runpy.run_path(REPOSITORY / "samples/channels/quotes.py")["request"]
+        url = next(node["url"] for node in world.json("channel status") if node["name"] == "bob") + "/v1/channels"
 
         def nodes():
             return [node["status"] for node in world.json("channel status") if node["role"] == "user"]
@@ -269,16 +272,13 @@ class Actions(Table):
             return world.state(), [[(one["id"], one["state"], one["deposit"], one["net"]) for one in node["channels"]] for node in nodes()]
 
         before = state()
-        _, actions = verdicts.STAGES["payments"]
-        lines = [action.line for action in actions if action.line.startswith(("channel withdraw", "channel close"))]
-        world.network.run("pause", "cn2")
-        poll_command("the nodes notice the stall", lambda: not any(node["ready"] for node in nodes()))
-        with ThreadPoolExecutor(len(lines)) as pool:
-            for line, result in zip(lines, pool.map(world.run, lines), strict=True):
-                self.assert_code(line, result, 1)
-        world.network.run("resume", "cn2")
+        self.follow("pause cn1\npause rn1", world)
+        poll_command("the nodes notice the outage", lambda: not any(node["ready"] for node in nodes()))
+        for path, body in {"/hub1/withdraw": {"amount": "1 KLAY"}, "/hub2/close": {"force": False}}.items():
+            self.assertEqual(request(url + path, body)[1]["error"]["code"], "chainUnavailable")
+        self.follow("resume cn1\nresume rn1", world)
         poll_command("the nodes read the chain again", lambda: all(node["ready"] for node in nodes()))
-        self.assertEqual(state(), before, "something has happened after exit code 1")
+        self.assertEqual(state(), before, "something has happened after a refusal")
 
     def test_requests_refused_for_an_unknown_balance(self):
         """On a stalled chain, this refusal depends on timing. It is certain if no node responds, but then only the API gets that far."""

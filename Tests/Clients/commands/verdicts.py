@@ -203,7 +203,7 @@ class Action:
 def request(line, refused):
     """A channel node may refuse on a stalled chain.
 
-    It refuses to withdraw or close once it has noticed the stall, which `test_refused_requests` covers. It refuses to open
+    It refuses to withdraw or close if it has not read the chain lately, which `test_refused_requests` covers. It refuses to open
     or deposit if it cannot read its balance in time, which `test_requests_refused_for_an_unknown_balance` covers.
     """
     may_refuse = line.startswith("channel ")

@@ -28,7 +28,10 @@ extension LocalNetwork: NetworkView {
     }
 
     package func address(of node: NodeRecord) -> RPCAddress {
-        RPCAddress(node.rpc).authorized(by: token(of: node))
+        var address: RPCAddress = RPCAddress(node.rpc).authorized(by: token(of: node))
+        let pidFile: String = folder.processPath(of: node.name)
+        address.process.isPaused = { ProcessIdentity(pidFile: pidFile)?.state == .paused }
+        return address
     }
 
     /// Process ids and files are read at each use.
