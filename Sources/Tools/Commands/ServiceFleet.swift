@@ -243,6 +243,7 @@ extension ServiceFleet {
         }
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
         var notice = WaitNotice(view.chainClient(), senders: try ([node] + nodes).map { try $0.account() }.distinct)
+        let poll: Poll = Poll(every: .milliseconds(40))
         while true {
             guard state(of: node) != .stopped else {
                 throw TestnetError.died(node: node.name, log: process(node).log)
@@ -266,7 +267,7 @@ extension ServiceFleet {
                 let reason: String? = try await blockage(of: node)
                 await notice.reportIfDue(reason, isUnsent: reason != nil)
             }
-            guard await Poll(every: .milliseconds(40)).next() else { throw TestnetError.waitGivenUp }
+            guard await poll.nextCheck() else { throw TestnetError.waitGivenUp }
         }
     }
 

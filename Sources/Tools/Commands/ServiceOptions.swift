@@ -32,10 +32,9 @@ package struct ServiceOptions: ParsableArguments {
     package func disable<Fleet: ServiceFleet>(_ fleet: Fleet) async throws {
         let names: [String] = try fleet.nodes.map(\.directoryName)
         if !names.isEmpty { try fleet.requireLauncher(to: "stop \(names.joined(separator: " "))") }
-        var lines: [String] = []
-        for node in try fleet.nodes {
-            try node.setDisabled(true)
-            lines.append(try await fleet.process(node).stop().text(node.name))
+        for node in try fleet.nodes { try node.setDisabled(true) }
+        let lines: [String] = try await together(try fleet.nodes.map { ($0.name, fleet.process($0)) }) {
+            service throws(TestnetError) in try await service.1.stop().text(service.0)
         }
         print(
             ["stopped": .array(try fleet.nodes.map { .string($0.name) })],

@@ -46,6 +46,7 @@ public struct Readiness: Sendable {
         var head: Height?
         var lastError: RPCClientError?
         var otherGenesis: Hash32?
+        let poll: Poll = Poll(every: shared?.pollInterval ?? Self.interval)
         while true {
             let line: String? = progress.read(at: clock.now, report)
             let isComputing: Bool = line?.hasPrefix(GenesisFile.progressPrefix) == true
@@ -80,7 +81,7 @@ public struct Readiness: Sendable {
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
                 throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
             }
-            guard await Poll(every: shared?.pollInterval ?? Self.interval).next() else { return }
+            guard await shared == nil ? poll.nextCheck() : poll.next() else { return }
         }
     }
 

@@ -187,7 +187,8 @@ package actor ChannelHost {
     func handle(_ request: ServiceRequest, with handler: ChannelServer.Handler) {
         beginInput()
         api.handle(request, with: handler, &node)
-        if handler.route.isPost { runtime.follower.wake() }
+        // A command that has started nodes reads their status until they are connected.
+        if handler.route.isPost { runtime.follower.wake() } else { scanFolders() }
     }
 
     // MARK: Effects

@@ -98,6 +98,7 @@ struct ShardNetwork: Sendable {
     func wait(for what: String, until condition: () async throws -> Bool) async throws {
         let end: ContinuousClock.Instant = .now + timeout
         var notice = WaitNotice(root.chainClient())
+        let poll: Poll = Poll(every: .milliseconds(50))
         while try await !condition() {
             guard try root.launched == nil || routerProcess.state != .stopped else {
                 throw TestnetError.died(node: "the router", log: try routerProcess.log)
@@ -107,7 +108,7 @@ struct ShardNetwork: Sendable {
                     "timed out after \(timeout.text) waiting for \(what)", reason: "see \(root.command("shards"))")
             }
             await notice.reportIfDue()
-            guard await Poll(every: .milliseconds(50)).next() else { throw TestnetError.waitGivenUp }
+            guard await poll.nextCheck() else { throw TestnetError.waitGivenUp }
         }
     }
 
