@@ -68,6 +68,7 @@ extension Host {
                     positionExchange.held.removeFirst()
                 }
                 positionExchange.held.append((peer, id, request, uptime + PositionExchange.timeout))
+                if !request.links.isEmpty { handle(.linksAwaited(request.links)) }
                 answerPositionRequests()
             } else if positionExchange.asked[id]?.peer == peer {
                 guard let report = received.report else { throw JSONMismatch("the report is missing") }
