@@ -17,9 +17,9 @@ extension Host {
     /// After this long, a barrier finds out why a peer has not confirmed.
     private static let confirmationTime: Duration = .milliseconds(200)
 
-    /// Makes the changes pending, and returns their ids and the peers that have confirmed them over their links.
+    /// Makes the changes pending, and returns their ids, all peers, and those that have confirmed over their links.
     func submit(_ changes: [Override.Change]) async -> Result<
-        (ids: [UInt64], confirmed: [Address], eraID: Hash32), FaultRefusal
+        (ids: [UInt64], peers: [Address], confirmed: [Address], eraID: Hash32), FaultRefusal
     > {
         if !changes.isEmpty, syncReport?.timeLeft ?? .zero > NetworkOperation.timeout {
             return .failure(
@@ -48,7 +48,7 @@ extension Host {
             node.eras.identity == era ? node.peers(expectedToConfirm: serial, at: uptime) : []
         }
         let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
-        guard let failure else { return .success((overrides.map(\.id), confirmed, era.genesis)) }
+        guard let failure else { return .success((overrides.map(\.id), peers.map(\.address), confirmed, era.genesis)) }
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
     }
 

@@ -20,8 +20,8 @@ struct HostOverrides: OverrideService {
     private var host: Host { service.host }
 
     func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64] {
-        let (ids, confirmed, eraID) = try await host.submit(changes).orRPCError()
-        let expected: [Address] = await coordinator.roster.map(\.address) + host.peers.map(\.address)
+        let (ids, peers, confirmed, eraID) = try await host.submit(changes).orRPCError()
+        let expected: [Address] = coordinator.roster.map(\.address) + peers
         // A node without a roster and without peers may have told no validator.
         if (expected.isEmpty && !changes.isEmpty) || !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
             _ = try await coordinator.run(.cheatCode(eraID: eraID)).confirmed(

@@ -216,9 +216,9 @@ package final class Dispatcher: Sendable {
         else { return nil }
         return { [self] in
             var discarded: JSONWriter = JSONWriter(limit: limits.responseBytesMax)
-            // The call reports its error when its turn comes.
             switch table[place].body {
             case .reading(let body): try? body(arguments, &discarded)
+            // The call reports its error when its turn comes.
             case .asking(let body): try? await body(arguments, &discarded)
             case .immediate, .subscribing, .together: break
             }

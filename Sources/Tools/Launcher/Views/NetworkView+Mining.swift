@@ -45,6 +45,7 @@ extension NetworkView {
     func requestBlock(_ height: Height, through node: NodeRecord) async throws(TestnetError) {
         guard try canSkipIdlePeriod() else { return }
         let chain: ChainClient = chainClient(of: node, timeout: min(try blockIntervalMax(), Self.miningTimeout))
+        // A node that does not respond gets no request, and the caller's wait reports it.
         guard let status = try? await chain.request(CouncilAPI.status()), status.clock.rhythm == .configured,
             status.servedHeight < height
         else { return }
