@@ -90,6 +90,15 @@ struct StoredChain: FiledChain {
         }
     }
 
+    func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
+        -> (blockHash: Hash32, logs: [BlockLog])?
+    {
+        try read { view throws(StorageError) -> (Hash32, [BlockLog])? in
+            guard let logs = try view.logs(at: height, where: isWanted) else { return nil }
+            return try view.hash(at: height).map { ($0, logs) }
+        }
+    }
+
     func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? {
         try read { (view) throws(StorageError) in try view.run(containing: height) }
             .map { $0.header.number + 1...$0.height }

@@ -139,6 +139,12 @@ struct ArchivedChain: ChainReader {
         isArchived(location.height) ? nil : try base.entry(at: location)
     }
 
+    func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
+        -> (blockHash: Hash32, logs: [BlockLog])?
+    {
+        isArchived(height) ? nil : try base.logs(at: height, where: isWanted)
+    }
+
     func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int) throws(ChainReadError)
         -> [Height]
     {

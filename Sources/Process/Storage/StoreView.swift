@@ -178,6 +178,18 @@ public struct StoreView {
         place.height <= headHeight ? try tables.blocks.receipt(at: place.height, position: place.position) : nil
     }
 
+    /// The logs of block `height` that `isWanted` accepts. Only their transactions are decoded. Nil if it has no row.
+    public func logs(at height: Height, where isWanted: (Log) -> Bool) throws(StorageError) -> [BlockLog]? {
+        guard height <= headHeight, let all = try tables.blocks.logs(at: height) else { return nil }
+        let wanted: [BlockLog.Place] = BlockLog.places(in: all, where: isWanted)
+        let positions: [Int] = Set(wanted.map(\.position)).sorted()
+        let found: [Transaction] =
+            wanted.isEmpty ? [] : try tables.blocks.transactions(at: height, positions: positions)
+        guard found.count == positions.count else { throw missing("body of block \(height)") }
+        let hashes: [Int: Hash32] = Dictionary(uniqueKeysWithValues: zip(positions, found.map(\.hash)))
+        return wanted.compactMap { place in hashes[place.position].map { BlockLog(place, transaction: $0) } }
+    }
+
     /// Who sent each transaction of block `height`, as was found when it was validated.
     public func senders(at height: Height) throws(StorageError) -> [Address]? {
         guard height <= headHeight else { return nil }
@@ -203,7 +215,8 @@ public struct StoreView {
         for candidate in candidates where candidate.height <= headHeight {
             var found = atHand.first { $0.number == candidate.height }?.transactions.dropFirst(candidate.position).first
             if found == nil {
-                found = try tables.blocks.transaction(at: candidate.height, position: candidate.position)
+                found = try tables.blocks.transaction(
+                    at: candidate.height, position: candidate.position, expecting: hash)
             }
             guard let transaction = found else { throw missing("body of block \(candidate.height)") }
             guard transaction.hash == hash || transaction.senderHash == hash else { continue }

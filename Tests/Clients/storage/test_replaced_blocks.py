@@ -40,10 +40,11 @@ class ReplacedBlocks(unittest.TestCase):
                 ("eth_getProof", CONTRACT, [word(number), word(number + 1)], height),
                 ("eth_getAccount", CONTRACT, height),
                 ("debug_executionWitness", height)]
+            self.requests += [("klay_getRewardsAccumulated", height, height), ("ots_searchTransactionsBefore", CONTRACT, int(height, 16) + 1, 99)]
         rpc("evm_setAutomine", True)
         for _ in range(FLUSH_BLOCKS):
             rpc("evm_mine")
-        self.assertNotIn("error", str(self.answers(self.requests[-33:])))
+        self.assertNotIn("error", str(self.answers(self.requests[-39:])))
         self.answers(self.requests)
 
     def answers(self, requests: list[Request]) -> list[Any]:
@@ -103,6 +104,26 @@ class ReplacedBlocks(unittest.TestCase):
         self.rpc("anvil_reset")
         self.grow(20)
         self.assert_like_a_restarted_node()
+
+    def test_queries_over_more_blocks_than_the_cache_agree_with_the_receipts(self) -> None:
+        self.start(like="anvil")
+        self.rpc("anvil_setCode", CONTRACT, MARKER)
+        self.rpc("evm_setAutomine", False)
+        receipts = []
+        for number in range(FLUSH_BLOCKS + 4):
+            self.mark(number)
+            self.rpc.pay(to=f"0x{number + 1:08x}{'0' * 32}", gas=hex(21_000))
+            self.mark(number + 1000)
+            self.rpc("evm_mine")
+            receipts += self.rpc("eth_getBlockReceipts", "latest")
+        self.assertEqual(self.rpc("eth_getLogs", {"fromBlock": "0x0"}), [log for receipt in receipts for log in receipt["logs"]])
+        # The recipients differ only in their first bytes.
+        for receipt in (receipts[1], receipts[-2]):
+            found = self.rpc("ots_searchTransactionsBefore", receipt["to"], 0, 25)["txs"]
+            self.assertEqual([transaction["hash"] for transaction in found], [receipt["transactionHash"]])
+        fees = sum(int(receipt["gasUsed"], 16) * int(receipt["effectiveGasPrice"], 16) for receipt in receipts)
+        for _ in range(2):
+            self.assertEqual(int(self.rpc("klay_getRewardsAccumulated", "0x1", "latest")["totalTxFee"]), fees)
 
     def test_cheat_codes_show_without_a_new_block(self) -> None:
         self.start(like="anvil")

@@ -24,7 +24,7 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
             [.optional("block", .blockOrHash)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { throw .server("unknown block") }
-                writer.value(try context.rewards(of: block).fields)
+                writer.value(try context.rewards(of: block.header).fields)
             }),
         RPCMethod(
             accumulated.description,
@@ -51,28 +51,34 @@ extension RPCContext {
         return chain.rules
     }
 
+    func sealedHeader(at height: Height) throws(RPCError) -> EthereumHeader {
+        let header: EthereumHeader? = try reading { () throws(ChainReadError) in try chain.header(at: height) }
+        guard let header else { throw .server("unknown block") }
+        return header
+    }
+
     /// Blob fees are burned in full on every chain, so they are no part of what an economy divides.
-    func rewards(of block: LoadedBlock) throws(RPCError) -> RewardReport {
-        var report: RewardReport = try rewardsWithoutBlobs(of: block)
-        let blobFees: UInt256 = profile.blobBaseFee(of: block.header) &* UInt256(block.header.blobGasUsed ?? 0)
+    func rewards(of header: EthereumHeader) throws(RPCError) -> RewardReport {
+        var report: RewardReport = try rewardsWithoutBlobs(of: header)
+        let blobFees: UInt256 = profile.blobBaseFee(of: header) &* UInt256(header.blobGasUsed ?? 0)
         (report.fees, report.burnt) = (report.fees &+ blobFees, report.burnt &+ blobFees)
         return report
     }
 
     /// Without an economy base fees are burnt, and tips are the proposer's.
-    private func rewardsWithoutBlobs(of block: LoadedBlock) throws(RPCError) -> RewardReport {
+    private func rewardsWithoutBlobs(of header: EthereumHeader) throws(RPCError) -> RewardReport {
         let rules = try ownRules()
-        let height = block.header.number
-        let (burnt, tips) = try block.fees()
+        let height = header.number
+        let (burnt, tips) = try fees(paidIn: header)
         var report = RewardReport.nothing
         report.fees = burnt &+ tips
         guard rules.economy == nil || height == 0 else {
-            return try divided(report, for: block.header.beneficiary, height)
+            return try divided(report, for: header.beneficiary, height)
         }
         let shares = Rewards.shares(by: try rewardTerms(at: height, under: rules))
         (report.minted, report.burnt) = (shares.proposer &+ shares.poc &+ shares.kir, burnt)
         (report.proposer, report.poc, report.kir) = (shares.proposer &+ tips, shares.poc, shares.kir)
-        report.add(report.proposer, to: block.header.beneficiary)
+        report.add(report.proposer, to: header.beneficiary)
         report.add(shares.poc, to: rules.pocFund)
         report.add(shares.kir, to: rules.kirFund)
         return report
@@ -108,10 +114,10 @@ extension RPCContext {
         }
         var total: AccumulatedRewards = .init(of: low...high)
         for height in low...high {
-            guard let block = try block(.height(height)) else { throw .server("unknown block") }
-            total.sum.add(try rewards(of: block))
-            if height == low { total.firstBlockTime = goTime(block.header.timestamp) }
-            if height == high { total.lastBlockTime = goTime(block.header.timestamp) }
+            let header: EthereumHeader = try sealedHeader(at: height)
+            total.sum.add(try rewards(of: header))
+            if height == low { total.firstBlockTime = goTime(header.timestamp) }
+            if height == high { total.lastBlockTime = goTime(header.timestamp) }
         }
         return total
     }

@@ -76,8 +76,8 @@ final class BurntFeeTotals: Sendable {
             guard ContinuousClock.now < deadline else {
                 throw .server("they are summed up to block \(sum.height), and a repeated request continues there")
             }
-            guard let block = try context.block(.height(next)) else { throw .server("unknown block") }
-            (sum.total, sum.height) = (try sum.total &+ context.rewards(of: block).burnt, next)
+            let burnt: UInt256 = try context.rewards(of: context.sealedHeader(at: next)).burnt
+            (sum.total, sum.height) = (sum.total &+ burnt, next)
         }
         sum.height = last
         return sum.total

@@ -15,7 +15,7 @@ func balancesMethod(_ context: RPCContext) -> RPCMethod {
         .reading { arguments, writer throws(RPCError) in
             let height = try context.stateHeight(arguments.parameters(of: DebugAPI.balances) ?? .latest)
             // The sum must be the supply of that block, which pending cheat codes are not part of yet.
-            let chain = context.chain.withoutOverrides
+            let chain = context.chain.withoutOverrides.forOneCall()
             let addresses = try reading { () throws(ChainReadError) in
                 try chain.addresses(at: height, countMax: listedAccountsMax)
             }

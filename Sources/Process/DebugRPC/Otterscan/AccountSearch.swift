@@ -93,10 +93,21 @@ struct AccountSearch {
         return distance.map { isForward ? start + $0 : start - $0 + 1 }
     }
 
+    private func hasChanged(at height: Height) throws(RPCError) -> Bool {
+        try context.account(address, at: height) != context.account(address, at: height - 1)
+    }
+
+    /// False if the block need not be decoded.
+    private func mayInvolveAccount(_ header: EthereumHeader) throws(RPCError) -> Bool {
+        let activity: BlockActivity = try context.activity(of: header)
+        if activity.mayHaveParty(address) || header.logsBloom.mayContain(address) { return true }
+        return try activity.runsCode ? hasChanged(at: header.number) : false
+    }
+
     /// Those of a block, the last one first.
     private mutating func transactions(at height: Height) throws(RPCError) -> [SealedTransaction] {
         let header = try reading { () throws(ChainReadError) in try context.chain.header(at: height) }
-        guard header?.transactionsRoot != Header.emptyTrieRoot else { return [] }
+        guard try header.map(mayInvolveAccount) != false else { return [] }
         guard let block = try context.blocks.block(at: height) else {
             throw .internalError("block \(height) is missing")
         }
@@ -105,10 +116,9 @@ struct AccountSearch {
         var (places, callsOthers, gasBefore) = (Set<Int>(), false, Gas(0))
         for (index, transaction) in block.block.transactions.enumerated() {
             let receipt = receipts[index]
-            let target = transaction.to ?? createAddress(sender: senders[index], nonce: transaction.nonce)
-            if senders[index] == address || target == address || transaction.feePayer == address
-                || mayHaveLogs && receipt.logs.contains(where: { $0.address == address })
-            {
+            var isParty = false
+            transaction.forEachParty(sender: senders[index]) { isParty = isParty || $0 == address }
+            if isParty || mayHaveLogs && receipt.logs.contains(where: { $0.address == address }) {
                 places.insert(index)
             } else if receipt.cumulativeGasUsed - gasBefore > GasSchedule.transaction {
                 callsOthers = true
@@ -116,7 +126,7 @@ struct AccountSearch {
             gasBefore = receipt.cumulativeGasUsed
         }
         // Running a block again is dear: only where the account changed, and code ran that may have changed it.
-        if callsOthers, try context.account(address, at: height) != context.account(address, at: height - 1) {
+        if callsOthers, try hasChanged(at: height) {
             do {
                 try context.eachCall(in: block) { index, call in
                     if call.reaches(address) { places.insert(index) }

@@ -5,23 +5,10 @@ import EthRPC
 import EthereumChain
 import Governance
 import JSON
-package import Primitives
-package import RPCServer
+import Primitives
+import RPCServer
 import ToolProfiles
 import Validation
-
-extension LoadedBlock {
-    /// What its transactions paid for gas: base fees, which are burnt, and tips.
-    package func fees() throws(RPCError) -> (burnt: UInt256, tips: UInt256) {
-        var (tips, gasBefore) = (UInt256.zero, Gas(0))
-        for (transaction, receipt) in zip(block.transactions, try receipts()) {
-            let gas = UInt256(receipt.cumulativeGasUsed - gasBefore)
-            tips = tips &+ transaction.tip(baseFee: header.baseFee) &* gas
-            gasBefore = receipt.cumulativeGasUsed
-        }
-        return (header.baseFee &* UInt256(header.gasUsed), tips)
-    }
-}
 
 extension RPCContext {
     /// What Otterscan shows of a block beside its transactions.
@@ -34,7 +21,7 @@ extension RPCContext {
             (proposer, funds) = (shares.proposer, shares.poc &+ shares.kir)
         case .ethereum(let rules): (proposer, ommers) = rules.rewards(of: block.block)
         }
-        let (burnt, tips) = try block.fees()
+        let (burnt, tips) = try fees(paidIn: block.header)
         writer.beginObject()
         writer.name("block")
         try writer.otterscanBlock(block)

@@ -33,20 +33,17 @@ package struct PlacedLog: Sendable {
 extension LoadedBlock {
     /// The logs of this block that `isWanted` accepts, in order.
     package func logs(where isWanted: (Log) -> Bool) throws(RPCError) -> [PlacedLog] {
-        let inclusion = Inclusion(self)
-        var found: [PlacedLog] = []
-        var logIndex = 0
-        for (index, receipt) in try receipts().enumerated() {
-            for log in receipt.logs {
-                defer { logIndex += 1 }
-                guard isWanted(log) else { continue }
-                found.append(
-                    PlacedLog(
-                        log: log, transaction: block.transactions[index].hash, inclusion: inclusion,
-                        transactionIndex: index, logIndex: logIndex))
-            }
+        BlockLog.places(in: try receipts().map(\.logs), where: isWanted).map {
+            PlacedLog(BlockLog($0, transaction: block.transactions[$0.position].hash), in: inclusion)
         }
-        return found
+    }
+}
+
+extension PlacedLog {
+    init(_ found: BlockLog, in inclusion: Inclusion) {
+        self.init(
+            log: found.place.log, transaction: found.transaction, inclusion: inclusion,
+            transactionIndex: found.place.position, logIndex: found.place.logIndex)
     }
 }
 

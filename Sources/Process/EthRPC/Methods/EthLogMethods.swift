@@ -84,6 +84,7 @@ extension RPCContext {
     ) throws(RPCError) -> LogPlace? {
         var (room, next, blocksLeft) = (max, start.height, limits.logBlocksMax)
         var indexed: ArraySlice<Height> = []
+        var cacheRoom: Int = limits.cachedBlocksMax
         while next <= last {
             if chain.hasLogIndex, indexed.isEmpty {
                 let range = next...last
@@ -101,14 +102,27 @@ extension RPCContext {
             guard let header else { throw .internalError("block \(height) is missing") }
             next = try heightWorthReading(after: header)
             guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
-            guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
-            for log in try block.logs(where: filter.matches) where log.place >= start {
+            cacheRoom -= 1
+            for log in try logs(of: filter, in: header, caching: cacheRoom >= 0) where log.place >= start {
                 guard room > 0, try admits(log, &writer) else { return log.place }
                 room -= 1
                 writer.log(log)
             }
         }
         return nil
+    }
+
+    /// - Parameter caching: False once a query has filled the block cache, because further blocks would only evict those.
+    private func logs(of filter: LogFilter, in header: EthereumHeader, caching: Bool) throws(RPCError) -> [PlacedLog] {
+        let height: Height = header.number
+        if !caching,
+            let found = try reading({ () throws(ChainReadError) in try chain.logs(at: height) { filter.matches($0) } })
+        {
+            let inclusion: Inclusion = Inclusion(header, hash: found.blockHash, under: profile)
+            return found.logs.map { PlacedLog($0, in: inclusion) }
+        }
+        guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
+        return try block.logs(where: filter.matches)
     }
 
     /// Heights that are read from the log index at once.

@@ -121,6 +121,10 @@ public protocol ChainReader: StateHistory {
     /// Reads one entry of a block without decoding the others. Nil if the caller should read the whole block instead.
     func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry?
 
+    /// The same for the logs of a block that `isWanted` accepts.
+    func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
+        -> (blockHash: Hash32, logs: [BlockLog])?
+
     /// Every slot of the account that may hold something in the state at `height`, each once, in no order.
     ///
     /// - Throws: `.notRetained` where there are more than `countMax`.
@@ -161,6 +165,10 @@ extension ChainReader {
     public var rollbacks: RollbackHistory { RollbackHistory() }
 
     public func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? { nil }
+
+    public func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
+        -> (blockHash: Hash32, logs: [BlockLog])?
+    { nil }
 
     public var overrideVersion: Int { 0 }
     public var withoutOverrides: any ChainReader { self }

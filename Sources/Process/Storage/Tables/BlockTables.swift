@@ -278,24 +278,48 @@ final class BlockTables {
         }
     }
 
-    /// The transaction at `position` of a block, without decoding the others.
-    func transaction(at height: Height, position: Int) throws(StorageError) -> Transaction? {
-        guard let body = try body(at: height) else { return nil }
-        do throws(RLPError) {
-            var decoder = RLPDecoder(body)
-            var list = try decoder.list()
-            for _ in 0..<position where !list.isAtEnd { try list.skip() }
-            return list.isAtEnd ? nil : try Transaction(from: &list)
-        } catch {
+    /// The transaction at `position` of a block. If it has the expected hash, that replaces the checksum of the whole body.
+    func transaction(at height: Height, position: Int, expecting hash: Hash32) throws(StorageError) -> Transaction? {
+        let unchecked: Bytes? = try readBody.bind(1, height).first { $0.bytes(0) }
+        // The checked read reports any damage.
+        if let unchecked, let found = try? Self.transactions(at: [position], in: unchecked).first, found.hash == hash {
+            return found
+        }
+        return try transactions(at: height, positions: [position]).first
+    }
+
+    /// The transactions at these ascending positions, as far as the block has them, without decoding the others.
+    func transactions(at height: Height, positions: [Int]) throws(StorageError) -> [Transaction] {
+        guard let body = try body(at: height) else { return [] }
+        do { return try Self.transactions(at: positions, in: body) } catch {
             throw damaged("body of block \(height)", expected: "valid RLP", found: "\(error)")
         }
     }
 
+    private static func transactions(at positions: [Int], in body: Bytes) throws(RLPError) -> [Transaction] {
+        var decoder: RLPDecoder = RLPDecoder(body)
+        var (list, next, found): (RLPDecoder, Int, [Transaction]) = (try decoder.list(), 0, [])
+        for position in positions {
+            for _ in next..<position where !list.isAtEnd { try list.skip() }
+            guard !list.isAtEnd else { break }
+            found.append(try Transaction(from: &list))
+            next = position + 1
+        }
+        return found
+    }
+
+    /// The logs of each transaction of a block. Unlike receipts, they need no hashing for a bloom.
+    func logs(at height: Height) throws(StorageError) -> [[Log]]? {
+        try storedReceipts(at: height)?.map(\.logs)
+    }
+
     func receipts(at height: Height) throws(StorageError) -> [Receipt]? {
+        try storedReceipts(at: height)?.map(\.receipt)
+    }
+
+    private func storedReceipts(at height: Height) throws(StorageError) -> [StoredReceipt]? {
         guard let outcome = try outcome(at: height) else { return nil }
-        let stored: [StoredReceipt] = try decodeList(
-            outcome.receipts, max: Block.transactionsMax, "receipts of block \(height)")
-        return stored.map(\.receipt)
+        return try decodeList(outcome.receipts, max: Block.transactionsMax, "receipts of block \(height)")
     }
 
     /// The sender and the receipt at `position` of a block, without decoding the other receipts.
@@ -364,54 +388,5 @@ final class BlockTables {
 
     private func damaged(_ what: String, expected: String, found: String) -> StorageError {
         .corrupted(path: path, what: what, expected: expected, found: found)
-    }
-}
-
-/// A receipt as it is stored: without the 256 bytes of bloom, which follow from the logs. On Ethereum chains from before
-/// Byzantium it has a state root too.
-private struct StoredReceipt: RLPEncodable, RLPDecodable {
-    let receipt: Receipt
-
-    init(_ receipt: Receipt) {
-        self.receipt = receipt
-    }
-
-    func encode(into encoder: inout RLPEncoder) {
-        encoder.list { list in
-            list.append(UInt64(receipt.kind.rawValue))
-            list.append(receipt.succeeded)
-            list.append(receipt.cumulativeGasUsed)
-            list.append(list: receipt.logs)
-            if let stateRoot = receipt.stateRoot { list.append(stateRoot) }
-        }
-    }
-
-    init(from decoder: inout RLPDecoder) throws(RLPError) {
-        let position = decoder.position
-        var list = try decoder.list()
-        let number = try list.uint64()
-        guard let kind = UInt8(exactly: number).flatMap(Transaction.Kind.init(rawValue:)) else {
-            throw .invalidValue(at: position, "receipt type \(number)")
-        }
-        let succeeded = try list.bool()
-        let cumulativeGasUsed = try list.uint64()
-        let logs = try list.array(of: Log.self, max: Receipt.logsMax)
-        let stateRoot = try list.isAtEnd ? nil : list.hash()
-        try list.finish()
-        receipt = Receipt(
-            kind: kind, succeeded: succeeded, cumulativeGasUsed: cumulativeGasUsed, logs: logs, stateRoot: stateRoot)
-    }
-
-    /// Passes over one receipt without decoding its logs.
-    static func skip(in decoder: inout RLPDecoder) throws(RLPError) -> (cumulativeGasUsed: Gas, logCount: Int) {
-        var list: RLPDecoder = try decoder.list()
-        for _ in 0..<2 { try list.skip() }
-        let cumulativeGasUsed: Gas = try list.uint64()
-        var (logs, logCount): (RLPDecoder, Int) = (try list.list(), 0)
-        while !logs.isAtEnd {
-            try logs.skip()
-            logCount += 1
-        }
-        return (cumulativeGasUsed, logCount)
     }
 }
