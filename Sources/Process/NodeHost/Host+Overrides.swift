@@ -45,7 +45,8 @@ extension Host {
         // A request to mine returns only when its block is on disk.
         let failure = overrides.allSatisfy(\.isMining) ? nil : await BatchSync.perform(syncOverrides)
         let hasEnded: Bool = await waitForRunningPeers(atMost: Self.confirmationTime) {
-            node.eras.identity == era ? node.peers(expectedToConfirm: serial, at: uptime) : []
+            guard node.eras.identity == era else { return [] }
+            return node.peers(expectedToConfirm: serial, at: uptime).filter { !cutLinks.contains($0) }
         }
         let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
         guard let failure else { return .success((overrides.map(\.id), peers.map(\.address), confirmed, era.genesis)) }

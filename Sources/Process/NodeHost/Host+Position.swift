@@ -68,12 +68,16 @@ extension Host {
         return report
     }
 
-    /// Returns whether the pool has all that these peers had sent at the time of the call. Nil stands for all peers.
-    /// A paused peer can send no more, so it is not awaited.
+    /// Returns whether the pool has all that these peers had sent at the time of the call. A paused peer can
+    /// send no more, so it is not awaited.
+    ///
+    /// - Parameter peers: Nil for all that no partition cuts off.
     func receiveGossip(from peers: Set<Address>?, atMost timeout: Duration) async -> Bool {
         let end: ContinuousClock.Instant = .now + timeout
         let haveAnswered: Bool = await survey(atMost: timeout) { slice in
-            await waitForRunningPeers(atMost: slice) { node.silentPeers.filter { peers?.contains($0) ?? true } }
+            await waitForRunningPeers(atMost: slice) {
+                node.silentPeers.filter { peers?.contains($0) ?? !cutLinks.contains($0) }
+            }
         }
         guard haveAnswered else { return false }
         // Under load there is always a batch that is being decoded, so later ones are not waited for.
