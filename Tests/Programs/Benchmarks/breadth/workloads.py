@@ -24,6 +24,7 @@ SLOTS_PER_TRANSACTION = 500
 FILLER_GAS = 12_000_000
 SLOT_VALUE = 7
 TRANSACTIONS_PER_BLOCK = 100
+FITS_CACHE = "only the small chain fits in the caches of blocks and accounts"
 # Numbers for accounts and topics that no earlier row has used.
 unused = itertools.count(1 << 32)
 

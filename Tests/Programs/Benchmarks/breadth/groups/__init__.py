@@ -13,7 +13,8 @@ FOCUSED = [
     Group(focused.receipts, 24_000, "transactions", minimum=100),
     # eth_simulateV1 takes no more blocks.
     Group(focused.simulation, 150, "blocks", maximum=250),
-    Group(focused.start, 100_000, "accounts"),
+    # A manifest takes no more accounts.
+    Group(focused.start, 100_000, "accounts", maximum=100_000),
     Group(focused.metrics),
     Group(focused.logs, 20, "nodes", minimum=2, maximum=100),
     Group(focused.journal, 1_000, "cheat codes"),
@@ -23,7 +24,7 @@ GROUPS = [
     Group(chains.chain, 20_000, "transactions and slots", minimum=400),
     # Half of the items are the slots of one proof, which has at most 1,024.
     Group(chains.requests, 1_000, "items", minimum=10, maximum=2_000),
-    Group(chains.genesis, 100_000, "accounts"),
+    Group(chains.genesis, 100_000, "accounts", maximum=100_000),
     Group(consensus.council, 20, "nodes", minimum=2, maximum=100),
     Group(consensus.faults, 500, "transactions", maximum=1_000),
     Group(consensus.colluders, 50, "double spends"),

@@ -4,7 +4,9 @@ from breadth.testnet import Endpoint, Testnet
 from breadth.trial import Job, Trial, expect
 from breadth.workloads import (
     EMITTER,
+    FITS_CACHE,
     ONE_NODE,
+    TRANSACTIONS_PER_BLOCK,
     TRANSFER,
     address,
     fill_chain,
@@ -25,6 +27,8 @@ PAGE = 25
 CALLS_PER_SIMULATED_BLOCK = 8
 # Larger numbers of blocks are derived instead of sealed.
 SEALED_BLOCKS_MAX = 60
+# A query returns at most 10,000 logs, and every second transaction has one.
+BLOCKS_PER_LOG_QUERY = 20_000 // TRANSACTIONS_PER_BLOCK
 
 
 def chain(trial: Trial) -> None:
@@ -50,7 +54,7 @@ def state_queries(trial: Trial, node: Endpoint, old: str) -> None:
         trial.method(node, "eth_getStorageAt", CONTRACT, "0x1", block, note=note)
         trial.method(node, "eth_getProof", CONTRACT, [words(1)], block, note=note)
     trial.method(node, "debug_storageRangeAt", hex(node.height()), 0, CONTRACT, "0x", PAGE)
-    trial.method(node, "debug_getBalances", job=Job.LINEAR)
+    trial.method(node, "debug_getBalances", job=Job.LINEAR, reason=FITS_CACHE)
     for method in (
         "eth_gasPrice", "eth_maxPriorityFeePerGas", "txpool_content", "council_health", "council_scores", "ranger_status",
         "anvil_nodeInfo", "anvil_metadata",
@@ -68,23 +72,34 @@ def history_queries(trial: Trial, node: Endpoint, transaction: str, block: str, 
         trial.method(node, method, transaction)
     for method in (
         "eth_getBlockReceipts", "eth_getBlockAccessList", "debug_getRawBlock", "debug_traceBlockByNumber", "trace_block",
-        "debug_executionWitness", "debug_getModifiedAccountsByNumber", "klay_getBlockWithConsensusInfoByNumber",
+        "debug_getModifiedAccountsByNumber", "klay_getBlockWithConsensusInfoByNumber",
         "klay_getRewards", "council_certificate",
     ):
         trial.method(node, method, block)
+    # Under anvil's profile, a witness lists every address.
+    trial.method(node, "debug_executionWitness", block, job=Job.LINEAR)
     head = hex(node.height())
     all_blocks = {"fromBlock": "0x0", "toBlock": head}
     trial.method(node, "eth_getBlockByNumber", block, True)
     trial.method(node, "eth_feeHistory", "0x4", head, [50])
-    trial.method(node, "eth_getLogs", all_blocks | {"topics": [topic]}, note="one topic")
+    trial.method(node, "eth_getLogs", all_blocks | {"topics": [topic]}, note="one topic", job=Job.LINEAR)
     trial.method(node, "eth_getLogs", all_blocks | {"address": FRIEND}, note="no match")
-    trial.method(node, "eth_getLogs", all_blocks | {"address": EMITTER}, note="all logs", job=Job.LINEAR)
+    trial.repeat("eth_getLogs, all logs", lambda: all_logs(node), Job.LINEAR, reason=FITS_CACHE)
     trial.method(node, "trace_filter", all_blocks | {"toAddress": [FRIEND]}, job=Job.LINEAR)
+    trial.step("klay_getRewardsAccumulated, first call", lambda: node("klay_getRewardsAccumulated", "0x1", head), Job.LINEAR, reason=FITS_CACHE)
     trial.method(node, "klay_getRewardsAccumulated", "0x1", head, job=Job.LINEAR)
     trial.method(node, "eth_getTransactionBySenderAndNonce", DEV1, "0x1")
     trial.method(node, "ots_searchTransactionsBefore", DEV1, 0, PAGE)
-    trial.method(node, "ots_searchTransactionsBefore", STRANGER, 0, PAGE, note="unused account")
+    # Like a search for a topic, it has to look at every block.
+    trial.method(node, "ots_searchTransactionsBefore", STRANGER, 0, PAGE, note="unused account", job=Job.LINEAR)
     trial.method(node, "ots_getContractCreator", CONTRACT)
+
+
+def all_logs(node: Endpoint) -> None:
+    """In as few queries as a node allows."""
+    head = node.height()
+    for first in range(0, head + 1, BLOCKS_PER_LOG_QUERY):
+        node("eth_getLogs", {"address": EMITTER, "fromBlock": hex(first), "toBlock": hex(min(head, first + BLOCKS_PER_LOG_QUERY - 1))})
 
 
 def test_loop(trial: Trial, network: Testnet) -> None:
@@ -166,7 +181,7 @@ def large_requests(trial: Trial, node: Endpoint) -> None:
 def pending_work(trial: Trial, node: Endpoint) -> None:
     node.batch("anvil_setBalance", [[address(number), "0x1"] for number in range(trial.size)])
     trial.method(node, "eth_call", TRANSFER, "latest", note="pending cheat codes")
-    trial.method(node, "evm_snapshot", note="pending cheat codes")
+    trial.method(node, "evm_snapshot", note="pending cheat codes", job=Job.LINEAR)
     trial.step("evm_mine, pending cheat codes", lambda: node("evm_mine"), Job.LINEAR)
     node("evm_setAutomine", False)
     pending = transactions(node, trial.size)
@@ -177,7 +192,7 @@ def pending_work(trial: Trial, node: Endpoint) -> None:
     trial.method(node, "eth_getBlockByNumber", "pending", False, note="pending", job=Job.LINEAR)
     trial.method(node, "eth_getTransactionCount", DEV0, "pending", note="pending")
     trial.method(node, "eth_sendTransaction", TRANSFER, note="full pool")
-    trial.method(node, "evm_snapshot", note="full pool")
+    trial.method(node, "evm_snapshot", note="full pool", job=Job.LINEAR)
     trial.step("evm_mine, full pool", lambda: node("evm_mine"), Job.LINEAR)
 
 

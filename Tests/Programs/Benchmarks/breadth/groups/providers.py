@@ -7,7 +7,7 @@ from firetower.chaos import running_chaos
 
 from breadth.testnet import Endpoint, Testnet, execute
 from breadth.trial import Job, Trial, expect
-from breadth.workloads import EMITTER, ONE_NODE, TRANSFER, fill_chain, transactions
+from breadth.workloads import EMITTER, FITS_CACHE, ONE_NODE, TRANSFER, fill_chain, transactions
 from calls import started
 from large_state import words
 from support.constants import DEV0
@@ -27,8 +27,8 @@ def gateway(trial: Trial) -> None:
     proxy, all_logs = Endpoint(url), {"fromBlock": "0x0", "address": EMITTER}
     reads = [[one] for one in hashes[:trial.size // TRANSACTIONS_PER_READ]]
     trial.method(proxy, "eth_getBalance", DEV0, "latest")
-    trial.method(proxy, "eth_getLogs", all_logs, job=Job.LINEAR)
-    trial.method(proxy, "eth_getFilterLogs", proxy("eth_newFilter", all_logs), job=Job.LINEAR)
+    trial.method(proxy, "eth_getLogs", all_logs, job=Job.LINEAR, reason=FITS_CACHE)
+    trial.method(proxy, "eth_getFilterLogs", proxy("eth_newFilter", all_logs), job=Job.LINEAR, reason=FITS_CACHE)
     trial.method(proxy, "eth_getFilterChanges", proxy("eth_newBlockFilter"))
     trial.repeat("batch of receipts", lambda: proxy.batch("eth_getTransactionReceipt", reads), Job.LINEAR)
     trial.repeat("send", lambda: proxy.transact(TRANSFER))
