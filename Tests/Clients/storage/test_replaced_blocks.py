@@ -105,6 +105,17 @@ class ReplacedBlocks(unittest.TestCase):
         self.grow(20)
         self.assert_like_a_restarted_node()
 
+    def test_a_batch_continues_on_the_chain_that_it_has_loaded_or_reset(self) -> None:
+        self.start()
+        mined(self.rpc, self.rpc.pay())
+        load, read = ("anvil_loadState", self.rpc("anvil_dumpState")), ("eth_getBalance", STRANGER, "latest")
+        self.rpc("anvil_reset")
+        write = ("anvil_setBalance", STRANGER, "0x5")
+        results = self.rpc.batch([load, read, write, read, ("anvil_reset",), read, write, read])
+        self.assertEqual(results, [True, "0x1", None, "0x5", None, "0x0", None, "0x5"])
+        self.network.run("restart", "cn1")
+        self.assertEqual(self.rpc(*read), "0x5")
+
     def test_queries_over_more_blocks_than_the_cache_agree_with_the_receipts(self) -> None:
         self.start(like="anvil")
         self.rpc("anvil_setCode", CONTRACT, MARKER)

@@ -52,11 +52,11 @@ package final class Dispatcher: Sendable {
     let table: [RPCMethod]
     let limits: RPCLimits
     let metrics: RequestMetrics
-    private let places: [String: Int]
+    let places: [String: Int]
     private let rollbacks: @Sendable () -> RollbackHistory
     private let dialect: (any RequestDialect)?
     private let unsupported: [UnsupportedMethods]
-    private let remoteState: (any RemoteState)?
+    let remoteState: (any RemoteState)?
 
     /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
@@ -135,10 +135,14 @@ package final class Dispatcher: Sendable {
     }
 
     /// Answers a call or a batch. May block the calling thread; zero bytes where nothing is to be said.
-    package func answer(_ request: JSONValue, from caller: Caller? = nil) async -> Answer {
+    ///
+    /// - Parameter current: The dispatcher of the chain that is served now, because a call of a batch may replace the chain.
+    package func answer(_ request: JSONValue, from caller: Caller? = nil, current: () -> Dispatcher? = { nil }) async
+        -> Answer
+    {
         var writer = JSONWriter(limit: limits.responseBytesMax)
         if case .array(let batch) = request {
-            await answer(batch: batch, from: caller, to: &writer)
+            await answer(batch: batch, from: caller, current: current, to: &writer)
         } else {
             await answer(one: request, from: caller, to: &writer)
         }
@@ -158,118 +162,9 @@ package final class Dispatcher: Sendable {
         return writer.finish()
     }
 
-    // MARK: Batches
-
-    private func answer(batch: [JSONValue], from caller: Caller?, to writer: inout JSONWriter) async {
-        guard !batch.isEmpty else { return writeError(.emptyBatch, id: .null, to: &writer) }
-        guard batch.count <= limits.batchMax else {
-            let ids: [JSONValue] = batch.compactMap { try? RPCCall($0).id }
-            writer.beginArray()
-            // Over HTTP, one error under the first id, as in geth. Other clients would wait for the remaining ids.
-            for id in caller?.canBeToldLater == true && !ids.isEmpty ? ids : [ids.first ?? .null] {
-                writeError(.batchTooLarge, id: id, to: &writer)
-            }
-            return writer.endArray()
-        }
-        let start = writer.mark
-        writer.beginArray()
-        let (empty, first) = (writer.count, writer.mark)
-        if let failure = await BatchSync.after({ await answerEach(of: batch, from: caller, to: &writer) }) {
-            writer.rewind(to: first)
-            let error: RPCError = .server("the batch has run, but this node could not save its changes: \(failure)")
-            for value in batch { refuse(value, with: error, to: &writer) }
-        }
-        // A batch of nothing but notifications is answered with nothing, not with an empty array.
-        if writer.count == empty { return writer.rewind(to: start) }
-        writer.endArray()
-    }
-
-    private func answerEach(of batch: [JSONValue], from caller: Caller?, to writer: inout JSONWriter) async {
-        // Nil after the prefetch. A batch whose values are all cached needs none.
-        var misses: Int? = remoteState?.missCount
-        var index = 0
-        while index < batch.count {
-            if Task.isCancelled || writer.count > limits.responseBytesMax {
-                refuse(batch[index], with: Task.isCancelled ? .timeout : .responseTooLarge, to: &writer)
-                index += 1
-                continue
-            }
-            if let remoteState, misses != nil, misses != remoteState.missCount {
-                misses = nil
-                await remoteState.prefetch(for: batch[index...].compactMap { stateRead($0, from: caller) })
-            }
-            let group = neighbours(in: batch, from: index, of: caller)
-            if group.calls.count > 1, let body = group.body {
-                await answer(group.calls, with: body, to: &writer)
-                index += group.calls.count
-            } else {
-                await answer(one: batch[index], from: caller, to: &writer)
-                index += 1
-            }
-        }
-    }
-
-    /// Runs the call and discards its result. Nil unless it is a valid call that only reads the state.
-    private func stateRead(_ value: JSONValue, from caller: Caller?) -> (@Sendable () async -> Void)? {
-        guard let call = try? RPCCall(value, among: places, from: caller), let place = call.place,
-            case .state = table[place].identity.traits.subject, let arguments = try? arguments(of: call)
-        else { return nil }
-        return { [self] in
-            var discarded: JSONWriter = JSONWriter(limit: limits.responseBytesMax)
-            switch table[place].body {
-            case .reading(let body): try? body(arguments, &discarded)
-            // The call reports its error when its turn comes.
-            case .asking(let body): try? await body(arguments, &discarded)
-            case .immediate, .subscribing, .together: break
-            }
-        }
-    }
-
-    private typealias Together = @Sendable ([Arguments]) async -> [Result<Hash32, RPCError>]
-
-    /// The calls from `start` on that go to one method which takes them together.
-    private func neighbours(in batch: [JSONValue], from start: Int, of caller: Caller?) -> (
-        calls: [RPCCall], body: Together?
-    ) {
-        var calls: [RPCCall] = []
-        var body: Together?
-        for value in batch[start...] {
-            guard let call = try? RPCCall(value, among: places, from: caller),
-                case .together(let together) = self.body(of: call),
-                calls.first.map({ $0.method == call.method }) ?? true
-            else { break }
-            calls.append(call)
-            body = together
-        }
-        return (calls, body)
-    }
-
-    private func answer(_ calls: [RPCCall], with body: Together, to writer: inout JSONWriter) async {
-        var refusals: [RPCError?] = []
-        var accepted: [Arguments] = []
-        for call in calls {
-            do {
-                try accepted.append(arguments(of: call))
-                refusals.append(nil)
-            } catch {
-                refusals.append(error)
-            }
-        }
-        let began: ContinuousClock.Instant = .now
-        let results: [Result<Hash32, RPCError>] = await body(accepted)
-        let share: Duration = (.now - began) / calls.count
-        for (call, outcome) in zip(calls, outcomes(refused: refusals, others: results)) {
-            answer(call, since: .now - share, to: &writer) { writer throws(RPCError) in writer.hex(try outcome.get()) }
-        }
-    }
-
-    private func refuse(_ value: JSONValue, with error: RPCError, to writer: inout JSONWriter) {
-        if let id = (try? RPCCall(value))?.id { writeError(error, id: id, to: &writer) }
-    }
-
     // MARK: One call
 
-    private func answer(one value: JSONValue, from caller: Caller?, to writer: inout JSONWriter) async {
+    func answer(one value: JSONValue, from caller: Caller?, to writer: inout JSONWriter) async {
         let call: RPCCall
         do {
             call = try RPCCall(value, among: places, from: caller)
@@ -322,14 +217,14 @@ package final class Dispatcher: Sendable {
     private static let rollbackTimeout = Duration.seconds(5)
     private static let rollbackInterval = Duration.milliseconds(1)
 
-    private func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
+    func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
 
     private func absence(of call: RPCCall) -> RPCError {
         let name: String = .init(call.method.prefix(RPCError.echoedTextMax))
         return unsupported.compactMap { $0.error(for: name) }.first ?? .methodNotFound(name)
     }
 
-    private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
+    func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
         guard let place = call.place else { throw absence(of: call) }
         if call.access != .full { try call.access.check(method: table[place].identity) }
         guard var values = call.arguments else { throw .nonArrayArguments }
@@ -348,7 +243,7 @@ package final class Dispatcher: Sendable {
     }
 
     /// `{"jsonrpc":"2.0","id":…,"result":…}` with what `result` writes, or the error it throws.
-    private func answer(
+    func answer(
         _ call: RPCCall, since began: ContinuousClock.Instant = .now, to writer: inout JSONWriter,
         _ result: (inout JSONWriter) throws(RPCError) -> Void
     ) {
@@ -411,7 +306,7 @@ package final class Dispatcher: Sendable {
         try writer.checkSize()
     }
 
-    private func writeError(_ error: RPCError, id: JSONValue, to writer: inout JSONWriter) {
+    func writeError(_ error: RPCError, id: JSONValue, to writer: inout JSONWriter) {
         writer.beginObject()
         writer.name("jsonrpc")
         writer.string("2.0")

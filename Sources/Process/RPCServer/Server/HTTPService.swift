@@ -106,7 +106,10 @@ final class HTTPService: Sendable {
             }
             heldCount.subtract(1, ordering: .relaxed)
         }
-        return await dispatcher.answer(request, from: caller)
+        // A suspension waits for the batches that have begun, so they continue on their chain.
+        return await dispatcher.answer(request, from: caller) {
+            current.withLock { $0.suspension == nil ? $0.dispatcher : nil }
+        }
     }
 
     var tooLarge: HTTPAnswer {
