@@ -9,12 +9,18 @@ package final class LargeAnswers: Sendable {
     /// Leave to be large, given back when nobody holds it any more.
     package final class Place: Sendable {
         private let answers: LargeAnswers
+        private let isReleased: Atomic<Bool> = Atomic(false)
 
         fileprivate init(_ answers: LargeAnswers) {
             self.answers = answers
         }
 
-        deinit { answers.taken.withLock { $0 -= 1 } }
+        deinit { release() }
+
+        /// Call it once the answer is sent. The worker that has made the answer may still hold it when the client asks again.
+        package func release() {
+            if !isReleased.exchange(true, ordering: .relaxed) { answers.taken.withLock { $0 -= 1 } }
+        }
     }
 
     /// How large one may get.

@@ -78,6 +78,17 @@ import Testing
         }
     }
 
+    @Test func `a released place is free while its answer is still held, and is freed only once`() throws {
+        let answers = LargeAnswers(bytesMax: 1, placesMax: 1)
+        var first = answers.enter()
+        #expect(answers.enter() == nil)
+        first?.release()
+        let second = try #require(answers.enter())
+        first = nil
+        #expect(answers.enter() == nil)
+        withExtendedLifetime(second) {}
+    }
+
     @Test func `a small trace needs no place among the large answers`() async throws {
         try await TestServer.run { configuration in
             configuration.limits.responseBytesMax = 400

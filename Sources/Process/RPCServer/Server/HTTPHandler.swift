@@ -308,9 +308,9 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         context.writeAndFlush(part).whenComplete {
             [place = answer.place, isTruncated = answer.truncatedLength != nil] _ in
             guard !isTruncated else { return bound.value.close() }
-            bound.value.context?.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
             // Until here the client has not read it, or is gone.
-            withExtendedLifetime(place) {}
+            place?.release()
+            bound.value.context?.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
             if closes { bound.value.closeOutput() }
         }
     }

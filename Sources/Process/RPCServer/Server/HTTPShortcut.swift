@@ -111,7 +111,7 @@ final class HTTPShortcut: ChannelDuplexHandler {
         }
         // A large response keeps its place until the client has it.
         let written: EventLoopPromise<Void>? = answer.place.map { _ in context.eventLoop.makePromise() }
-        written?.futureResult.whenComplete { [place = answer.place] _ in withExtendedLifetime(place) {} }
+        written?.futureResult.whenComplete { [place = answer.place] _ in place?.release() }
         context.writeAndFlush(Self.wrapOutboundOut(message), promise: written)
         isServing = false
         guard !held.isEmpty else { return }

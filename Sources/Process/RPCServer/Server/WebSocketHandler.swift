@@ -391,7 +391,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
         largeAnswerCount += 1
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         context.writeAndFlush(Self.wrapOutboundOut(textFrame(body))).whenComplete { [place] _ in
-            withExtendedLifetime(place) {}
+            place.release()
             bound.value.largeAnswerIsRead()
         }
     }
