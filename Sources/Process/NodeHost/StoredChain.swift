@@ -91,9 +91,9 @@ struct StoredChain: FiledChain {
     }
 
     func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
-        -> (blockHash: Hash32, logs: [BlockLog])?
+        -> (blockHash: Hash32, logs: [IndexedLog])?
     {
-        try read { view throws(StorageError) -> (Hash32, [BlockLog])? in
+        try read { view throws(StorageError) -> (Hash32, [IndexedLog])? in
             guard let logs = try view.logs(at: height, where: isWanted) else { return nil }
             return try view.hash(at: height).map { ($0, logs) }
         }

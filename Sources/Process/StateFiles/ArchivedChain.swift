@@ -140,7 +140,7 @@ struct ArchivedChain: ChainReader {
     }
 
     func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
-        -> (blockHash: Hash32, logs: [BlockLog])?
+        -> (blockHash: Hash32, logs: [IndexedLog])?
     {
         isArchived(height) ? nil : try base.logs(at: height, where: isWanted)
     }

@@ -179,15 +179,15 @@ public struct StoreView {
     }
 
     /// The logs of block `height` that `isWanted` accepts. Only their transactions are decoded. Nil if it has no row.
-    public func logs(at height: Height, where isWanted: (Log) -> Bool) throws(StorageError) -> [BlockLog]? {
+    public func logs(at height: Height, where isWanted: (Log) -> Bool) throws(StorageError) -> [IndexedLog]? {
         guard height <= headHeight, let all = try tables.blocks.logs(at: height) else { return nil }
-        let wanted: [BlockLog.Place] = BlockLog.places(in: all, where: isWanted)
+        let wanted: [IndexedLog.Place] = IndexedLog.places(in: all, where: isWanted)
         let positions: [Int] = Set(wanted.map(\.position)).sorted()
         let found: [Transaction] =
             wanted.isEmpty ? [] : try tables.blocks.transactions(at: height, positions: positions)
         guard found.count == positions.count else { throw missing("body of block \(height)") }
         let hashes: [Int: Hash32] = Dictionary(uniqueKeysWithValues: zip(positions, found.map(\.hash)))
-        return wanted.compactMap { place in hashes[place.position].map { BlockLog(place, transaction: $0) } }
+        return wanted.compactMap { place in hashes[place.position].map { IndexedLog(place, transaction: $0) } }
     }
 
     /// Who sent each transaction of block `height`, as was found when it was validated.

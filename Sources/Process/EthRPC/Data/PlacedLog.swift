@@ -33,14 +33,14 @@ package struct PlacedLog: Sendable {
 extension LoadedBlock {
     /// The logs of this block that `isWanted` accepts, in order.
     package func logs(where isWanted: (Log) -> Bool) throws(RPCError) -> [PlacedLog] {
-        BlockLog.places(in: try receipts().map(\.logs), where: isWanted).map {
-            PlacedLog(BlockLog($0, transaction: block.transactions[$0.position].hash), in: inclusion)
+        IndexedLog.places(in: try receipts().map(\.logs), where: isWanted).map {
+            PlacedLog(IndexedLog($0, transaction: block.transactions[$0.position].hash), in: inclusion)
         }
     }
 }
 
 extension PlacedLog {
-    init(_ found: BlockLog, in inclusion: Inclusion) {
+    init(_ found: IndexedLog, in inclusion: Inclusion) {
         self.init(
             log: found.place.log, transaction: found.transaction, inclusion: inclusion,
             transactionIndex: found.place.position, logIndex: found.place.logIndex)

@@ -123,7 +123,7 @@ public protocol ChainReader: StateHistory {
 
     /// The same for the logs of a block that `isWanted` accepts.
     func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
-        -> (blockHash: Hash32, logs: [BlockLog])?
+        -> (blockHash: Hash32, logs: [IndexedLog])?
 
     /// Every slot of the account that may hold something in the state at `height`, each once, in no order.
     ///
@@ -167,7 +167,7 @@ extension ChainReader {
     public func entry(at location: TransactionLocation) throws(ChainReadError) -> BlockEntry? { nil }
 
     public func logs(at height: Height, where isWanted: @Sendable (Log) -> Bool) throws(ChainReadError)
-        -> (blockHash: Hash32, logs: [BlockLog])?
+        -> (blockHash: Hash32, logs: [IndexedLog])?
     { nil }
 
     public var overrideVersion: Int { 0 }

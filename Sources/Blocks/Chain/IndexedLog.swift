@@ -1,7 +1,7 @@
 public import Primitives
 
 /// A log with its place in its block.
-public struct BlockLog: Sendable {
+public struct IndexedLog: Sendable {
     /// `position` is that of the transaction, and `logIndex` counts through the block.
     public typealias Place = (log: Log, position: Int, logIndex: Int)
 
