@@ -11,6 +11,7 @@ from breadth.testnet import Endpoint
 from breadth.trial import Job, Row, Trial, expect, timed
 from breadth.workloads import (
     AUTOMINE,
+    FITS_CACHE,
     ONE_NODE,
     SLOT_VALUE,
     TRANSFER,
@@ -160,8 +161,8 @@ def receipts(trial: Trial) -> None:
         wanted = choice.sample(hashes, READS)
         expect([one[field] for one in node.batch(method, [[one] for one in wanted])] == wanted, f"{method} returns others")
 
-    trial.repeat(f"{READS} receipts", lambda: read("eth_getTransactionReceipt", "transactionHash"))
-    trial.repeat(f"{READS} transactions", lambda: read("eth_getTransactionByHash", "hash"))
+    trial.repeat(f"{READS} receipts", lambda: read("eth_getTransactionReceipt", "transactionHash"), reason=FITS_CACHE)
+    trial.repeat(f"{READS} transactions", lambda: read("eth_getTransactionByHash", "hash"), reason=FITS_CACHE)
 
 
 def simulation(trial: Trial) -> None:
