@@ -22,7 +22,7 @@ package struct AddressNames: Sendable {
         names[key] = names[key] ?? Bytes(name.utf8)
     }
 
-    /// Matches addresses with or without a checksum, but no longer hex string that merely begins like one.
+    /// Matches addresses with or without a checksum, but not the beginning of a longer hex string.
     package func naming(_ text: String) -> String {
         let bytes: Bytes = Bytes(text.utf8)
         var (result, copied): (Bytes, Int) = ([], 0)

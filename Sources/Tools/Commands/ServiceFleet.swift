@@ -243,6 +243,7 @@ extension ServiceFleet {
         }
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
         var notice = WaitNotice(view.chainClient(), senders: try ([node] + nodes).map { try $0.account() }.distinct)
+        // A service sends no event when it begins to listen, changes its status or ends.
         let poll: Poll = Poll(every: .milliseconds(40))
         while true {
             guard state(of: node) != .stopped else {

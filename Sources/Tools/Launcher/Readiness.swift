@@ -46,6 +46,7 @@ public struct Readiness: Sendable {
         var head: Height?
         var lastError: RPCClientError?
         var otherGenesis: Hash32?
+        // A node that is not listening yet can send no event.
         let poll: Poll = Poll(every: shared?.pollInterval ?? Self.interval)
         while true {
             let line: String? = progress.read(at: clock.now, report)

@@ -98,6 +98,7 @@ struct ShardNetwork: Sendable {
     func wait(for what: String, until condition: () async throws -> Bool) async throws {
         let end: ContinuousClock.Instant = .now + timeout
         var notice = WaitNotice(root.chainClient())
+        // The router sends no event when it is ready or has ended.
         let poll: Poll = Poll(every: .milliseconds(50))
         while try await !condition() {
             guard try root.launched == nil || routerProcess.state != .stopped else {
