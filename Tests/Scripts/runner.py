@@ -17,7 +17,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 
 from costs import Cost  # noqa: E402
-from logs import causes, ran_no_test  # noqa: E402
+from logs import causes, ran_no_test, unfinished_tests  # noqa: E402
 from run import usable_cores  # noqa: E402
 from scheduler import Lane, Part, Scheduler  # noqa: E402
 
@@ -85,6 +85,21 @@ class SchedulerTests(unittest.TestCase):
         parts = [shell("a", "false"), shell("b", "sleep 600"), shell("c", "touch ran")]
         self.assertFalse(self.run_parts(*parts, stops_at_failure=True)[0])
         self.assertFalse((self.directory / "ran").exists())
+
+    def test_a_hung_part_fails_with_its_unfinished_tests_and_the_run_continues(self):
+        log = [
+            "◇ Test run started.", '◇ Test "hangs" started.', '◇ Test "has cases" started.', "◇ Test plain(size:) started.",
+            '◇ Test case passing 1 argument size → 1 to "has cases" started.', '◇ Test "fails" started.',
+            '✔ Test "has cases" with 2 test cases passed after 0.1 seconds.', '✘ Test "fails" failed after 1 seconds with 1 issue.']
+        self.assertEqual(unfinished_tests(log), ['"hangs"', "plain(size:)"])
+        (self.directory / "text").write_text("\n".join(log))
+        hung = shell("a", "cat text; trap 'exit 0' INT; touch ready; sleep 600", seconds_max=DEADLINE_SECONDS)
+        # The scheduler's clock jumps once the part hangs.
+        with mock.patch.object(Scheduler, "_now", lambda _: 2 * DEADLINE_SECONDS * (self.directory / "ready").exists()):
+            passed, output = self.run_parts(hung, shell("b", "true", seconds_max=DEADLINE_SECONDS), slots=1)
+        self.assertFalse(passed)
+        self.assertEqual(output.count('a| error: still running: "hangs"\n'), 2, output)
+        self.assertTrue(output.endswith("\n1 passed, 1 failed\n"), output)
 
     @unittest.skipUnless(sys.platform == "linux", "macOS writes its own crash reports")
     def test_a_crash_that_no_test_notices_fails_its_part_with_the_backtrace(self):

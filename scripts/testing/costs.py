@@ -10,6 +10,9 @@ HEADING: str = "part\tseconds\tCPU seconds"
 CORES_MIN: float = 0.3
 # A recorded duration includes waiting for a core. Overbooking also adds work, because timed blocks continue meanwhile.
 HEADROOM: float = 2
+# A part counts as hung after this many times its recorded duration, but not before the minimum.
+HANG_FACTOR: float = 5
+HANG_SECONDS_MIN: float = 600
 
 
 @dataclass(frozen=True)
@@ -20,6 +23,10 @@ class Cost:
     @property
     def cores(self) -> float:
         return min(1, max(CORES_MIN, HEADROOM * self.cpu_seconds / self.seconds)) if self.seconds else 1
+
+    @property
+    def seconds_max(self) -> float:
+        return max(HANG_SECONDS_MIN, HANG_FACTOR * self.seconds)
 
 
 UNKNOWN: Cost = Cost(60, 60)

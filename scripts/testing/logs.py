@@ -2,6 +2,7 @@
 
 import itertools
 import re
+from collections import Counter
 from collections.abc import Sequence
 
 TAIL_LINES_MAX = 60
@@ -14,6 +15,8 @@ ERROR_LINE = re.compile(
     r"|^E  +\S|^(SUB)?FAILED|Program crashed")
 # A part that passes can say in such a line what it left out.
 NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*|^OK \(skipped=\d+\)|^SKIPPED \[\d+\] ")
+SWIFT_TEST_EVENT: re.Pattern[str] = re.compile(
+    r'\S+ +Test (?P<test>".*"|\S+\(\S*\))(?: with \d+ test cases?)? (?P<event>started|passed|failed|was cancelled)\b')
 
 
 def ran_no_test(lines: Sequence[str]) -> bool:
@@ -25,6 +28,15 @@ def ran_no_test(lines: Sequence[str]) -> bool:
         return True
     runs = re.findall(r"^Ran (\d+) tests? in .*\n\nOK(?: \(skipped=(\d+)\))?$", log, re.MULTILINE)
     return bool(runs) and all(int(total) <= int(skipped or 0) for total, skipped in runs)
+
+
+def unfinished_tests(lines: Sequence[str]) -> list[str]:
+    """The Swift tests that have started and not ended. Many run at once, so the end of the log does not show them."""
+    running: Counter[str] = Counter()
+    for line in lines:
+        if match := SWIFT_TEST_EVENT.match(line):
+            running[match["test"]] += 1 if match["event"] == "started" else -1
+    return list(+running)
 
 
 def excerpt(lines: Sequence[str]) -> list[str]:

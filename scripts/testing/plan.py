@@ -1,5 +1,6 @@
 """Turns the declared parts into a run: their commands, their order, and the builds and installations that they need."""
 
+import math
 import os
 import re
 import shutil
@@ -120,7 +121,7 @@ class Plan:
         tests = [
             replace(
                 part, environment={**self._environment, **part.environment}, cost=self._costs.get(part.name),
-                reports_crashes="build-program" in part.needs)
+                reports_crashes="build-program" in part.needs, seconds_max=self._seconds_max(part))
             for part in tests]
         # Large parts run alone, so they come while CPU-bound parts can still use the time that they wait.
         tests.sort(key=lambda part: (not part.is_large, -(part.cost or UNKNOWN).seconds))
@@ -130,6 +131,11 @@ class Plan:
         installations: dict[str, Part] = {}
         parts = [part if part.skip_reason else self._with_python(part, installations) for part in parts]
         return [*(installations[name] for name in sorted(installations)), *parts]
+
+    def _seconds_max(self, part: Part) -> float:
+        """The record says little about a full run, which does more work, or about a part that runs at the lowest priority."""
+        cost = self._costs.get(part.name)
+        return cost.seconds_max if cost and part.lane is Lane.TIMED and not self._is_full else math.inf
 
     def _with_python(self, part: Part, installations: dict[str, Part]) -> Part:
         """Gives the part a Python that has its packages, or skips it. Adds the installations that it needs."""

@@ -2,6 +2,7 @@
 
 import contextlib
 import enum
+import math
 import os
 import shutil
 import signal
@@ -14,7 +15,7 @@ from pathlib import Path
 
 from costs import UNKNOWN, Cost
 from crashes import CrashReports
-from logs import NOTICE_LINE, causes, excerpt, ran_no_test
+from logs import NOTICE_LINE, causes, excerpt, ran_no_test, unfinished_tests
 
 # The exit code of a part that cannot run on this machine. The last line of its log says why.
 SKIPPED = 77
@@ -63,6 +64,8 @@ class Part:
     cost: Cost | None = None
     # Whether it fails if a Swift program crashes, even one whose end no test notices.
     reports_crashes: bool = False
+    # After this long it is stopped as hung, and fails.
+    seconds_max: float = math.inf
 
     @property
     def load(self) -> float:
@@ -123,7 +126,7 @@ class Scheduler:
                     time.sleep(POLL_SECONDS)
                     self._collect_finished_jobs()
         finally:
-            self._stop_running_jobs()
+            stop(self._running)
         self._print_summary()
         return self._count(Outcome.FAILED) == 0
 
@@ -138,6 +141,9 @@ class Scheduler:
 
     def _log(self, name: str) -> Path:
         return self._logs / f"{name}.log"
+
+    def _lines(self, name: str) -> list[str]:
+        return self._log(name).read_text(encoding="utf-8", errors="replace").splitlines()
 
     def _count(self, outcome: Outcome) -> int:
         return sum(result.outcome is outcome for result in self._results.values())
@@ -189,20 +195,24 @@ class Scheduler:
             cpu_before = children_cpu_seconds()
             with signals_deferred():
                 code = job.process.poll()
+            is_hung = code is None and self._now() - job.started > job.part.seconds_max
+            if is_hung:
+                code = self._stop_hung_job(job)
             if code is None:
                 continue
             self._running.remove(job)
             reports = job.crashes.take() if job.crashes else []
             with self._log(job.part.name).open("ab") as log:
                 log.writelines(reports)
-            lines = self._log(job.part.name).read_text(encoding="utf-8", errors="replace").splitlines()
+            lines = self._lines(job.part.name)
             if code == 0 and ran_no_test(lines):
                 code, lines = SKIPPED, [" ".join(["no test ran", *dict.fromkeys(filter(NOTICE_LINE.search, lines))])]
             outcome = Outcome.FAILED if reports else {0: Outcome.PASSED, SKIPPED: Outcome.SKIPPED}.get(code, Outcome.FAILED)
+            cause = "it hung," if is_hung else "a process crashed," if reports else f"exit code {code},"
             notes = {
                 Outcome.PASSED: list(dict.fromkeys(filter(NOTICE_LINE.search, lines))),
                 Outcome.SKIPPED: lines[-1:],
-                Outcome.FAILED: ["a process crashed," if reports else f"exit code {code},", f"see {self._log(job.part.name)}"],
+                Outcome.FAILED: [cause, f"see {self._log(job.part.name)}"],
             }[outcome]
             seconds, cpu_seconds = self._now() - job.started, children_cpu_seconds() - cpu_before
             self._record(job.part, Result(outcome, job.started, seconds, cpu_seconds, " ".join(notes)))
@@ -215,16 +225,14 @@ class Scheduler:
         note = f": {result.note}" if result.note else ""
         print(f"{self._now():5.0f} s  {part.name} {result.outcome.value}{note}", flush=True)
 
-    def _stop_running_jobs(self) -> None:
-        # SIGINT, because Python then runs its `finally` blocks.
-        for job in self._running:
-            signal_group(job, signal.SIGINT)
-        deadline = time.monotonic() + CLEANUP_SECONDS_MAX
-        for job in self._running:
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                job.process.wait(max(0, deadline - time.monotonic()))
-            signal_group(job, signal.SIGKILL)
-            job.process.wait()
+    def _stop_hung_job(self, job: Job) -> int:
+        """Ends the job's log with the tests that it was running, and returns a failure's exit code."""
+        stop([job])
+        lines = [f"error: stopped after {job.part.seconds_max:.0f} s"]
+        lines += [f"error: still running: {test}" for test in unfinished_tests(self._lines(job.part.name))]
+        with self._log(job.part.name).open("a", encoding="utf-8") as log:
+            print("", *lines, sep="\n", file=log)
+        return 1
 
     def _print_summary(self) -> None:
         width = max(len(name) for name in ["part", *self._results])
@@ -267,6 +275,18 @@ def children_cpu_seconds() -> float:
     """CPU time of the finished parts. On Linux, it includes their detached nodes."""
     times = os.times()
     return times.children_user + times.children_system
+
+
+def stop(jobs: Sequence[Job]) -> None:
+    # SIGINT, because Python then runs its `finally` blocks, and pytest prints where it was.
+    for job in jobs:
+        signal_group(job, signal.SIGINT)
+    deadline = time.monotonic() + CLEANUP_SECONDS_MAX
+    for job in jobs:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            job.process.wait(max(0, deadline - time.monotonic()))
+        signal_group(job, signal.SIGKILL)
+        job.process.wait()
 
 
 def signal_group(job: Job, number: signal.Signals) -> None:
