@@ -269,6 +269,22 @@ class Together(unittest.TestCase):
         rpc("evm_mine")
         self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x5"'})
 
+    def test_an_id_that_no_node_has_issued_reverts_nothing(self):
+        rpc, ranger = self.enterContext(Network(council=1, rangers=1)).clients
+        # The heights of one run have hashes that begin alike.
+        rpc("anvil_mine", 1_000)
+        start, issued = rpc.head("number"), [int(rpc("evm_snapshot"), 16)]
+        rpc("anvil_setBalance", CONTRACT, 5)
+        issued.append(int(rpc("evm_snapshot"), 16))
+        rpc("anvil_setBalance", CONTRACT, 6)
+        rpc("anvil_mine", 1_000)
+        near = {one + sign * 2**bit for one in issued for bit in range(50) for sign in (1, -1)}
+        wrong = sorted(one for one in near | {0, 1} if one >= 0 and one not in issued)
+        self.assertEqual([one for one in wrong if rpc("evm_revert", hex(one))], [])
+        self.assertEqual([rpc.head("number"), balance(rpc, CONTRACT)], [start + 1_000, 6])
+        for one, peb in zip(reversed(issued), [5, 0], strict=True):
+            self.assertEqual([ranger("evm_revert", hex(one)), rpc.head("number"), balance(rpc, CONTRACT)], [True, start, peb])
+
     def test_votes_and_commands_cope_with_runs(self):
         network = self.enterContext(Network(like="anvil", council=1, rangers=0))
         [rpc] = network.clients

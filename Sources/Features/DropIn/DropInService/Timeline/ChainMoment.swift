@@ -36,6 +36,15 @@ struct ChainMoment {
     var key: UInt64 { height << Self.prefixBits | prefix }
 
     var id: UInt256 { UInt256(key) << Int(Self.serialBits) | UInt256(serial) }
+
+    /// Turns an id into the one that clients see, and back.
+    ///
+    /// No node has a list of all issued ids. The prefix is therefore masked with a hash of the other fields, so that an id
+    /// with another serial or height no longer matches its block.
+    static func togglingMask(of id: UInt256) -> UInt256 {
+        let prefixField: UInt256 = UInt256((1 << prefixBits - 1) << serialBits as UInt64)
+        return id ^ (UInt256(keccak256((id & ~prefixField).hash)) & prefixField)
+    }
 }
 
 extension DevelopmentChain {

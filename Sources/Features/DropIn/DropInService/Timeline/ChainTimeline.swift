@@ -57,7 +57,8 @@ final class ChainTimeline: Sendable {
         let moment: ChainMoment = try await context.takeSnapshot(serial: serial.add(1, ordering: .relaxed).newValue)
         await eras.holdState(at: moment.height)
         try await reportingErrors { try earlier?.addSnapshot(moment.id) }
-        let shown: UInt256 = if inDialect, let numbers { try numbers.add(moment.id) } else { moment.id }
+        let shown: UInt256 =
+            if inDialect, let numbers { try numbers.add(moment.id) } else { ChainMoment.togglingMask(of: moment.id) }
         if let block = try context.hash(at: moment.height) {
             session.addSnapshot(shown, height: moment.height, block: block)
         }
@@ -67,7 +68,7 @@ final class ChainTimeline: Sendable {
     /// Returns false if the snapshot is unknown or no longer valid. A revert that has failed can be tried again.
     func revert(to shown: UInt256, inDialect: Bool, by eras: any RollbackService) async throws(RPCError) -> Bool {
         let numbers: NumberedSnapshots? = inDialect ? numbers : nil
-        let id: UInt256? = if let numbers { try numbers.id(of: shown) } else { shown }
+        let id: UInt256? = if let numbers { try numbers.id(of: shown) } else { ChainMoment.togglingMask(of: shown) }
         guard let id, try await reportingErrors({ try await restore(id, by: eras) }) else { return false }
         try numbers?.remove(from: shown)
         session.reverted(to: shown)
@@ -90,7 +91,7 @@ final class ChainTimeline: Sendable {
     private func restore(_ id: UInt256, by eras: any RollbackService) async throws -> Bool {
         if let chain = try earlier?.chain(withSnapshot: id) {
             try await replacer.return(to: chain)
-            return try await replacer.call(RollbackAPI.revert(id))
+            return try await replacer.call(RollbackAPI.revert(ChainMoment.togglingMask(of: id)))
         }
         guard let moment = ChainMoment(id: id), try await context.revert(to: moment, by: eras) else { return false }
         try earlier?.reverted(to: id)
