@@ -52,7 +52,7 @@ public struct ShardRules: Hashable, Sendable {
 
     /// Whether every shard has its own instance of this account: a precompiled, native or predeployed contract.
     public static func isOnEveryShard(_ account: Address) -> Bool {
-        (SystemAddress.precompiles.lowerBound...SystemAddress.nativeRange.upperBound).contains(account)
+        SystemAddress.builtIn.contains(account)
             || account == SystemAddress.history || account == SystemAddress.beaconRoots
             || account == SystemAddress.caller
     }

@@ -58,6 +58,8 @@ public enum SystemAddress {
 
     /// Where native contracts stand, Klaytn's precompiled ones included.
     public static let nativeRange: ClosedRange<Address> = vmLog...native(0xff)
+    /// The precompiled and the native contracts.
+    public static let builtIn: ClosedRange<Address> = precompiles.lowerBound...nativeRange.upperBound
 
     /// The native contracts of every chain, in ascending order of address.
     public static let natives = [rewards]

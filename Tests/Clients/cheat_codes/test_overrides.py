@@ -72,6 +72,28 @@ class Automine(unittest.TestCase):
         self.assertEqual([balance(self.ranger), balance(self.ranger, at="0x0")], [0, 50])
         self.assertEqual(self.ranger("debug_traceTransaction", sent, {"tracer": "callTracer"})["output"], word(5))
 
+    def test_a_batch_of_cheat_codes_has_the_results_of_single_calls(self):
+        accounts = [f"0xb7{number:038x}" for number in range(300)]
+        calls = [("anvil_setBalance", account, hex(peb)) for peb in (1, 2) for account in accounts]
+        calls[5:5] = [("anvil_setBalance", accounts[0], "many"), ("anvil_setBalance", "0x12", "0x1"), ("anvil_setBalance",)]
+        calls += [("eth_getBalance", accounts[-1]), *(("anvil_setStorageAt", CONTRACT, 0, word(value)) for value in (7, 3))]
+        calls += [("anvil_setCode", CONTRACT, code) for code in ("0x00", "0x" + "00" * 2**20, READER)]
+        calls += [("anvil_setCode", account, READER) for account in (accounts[1], f"0x{1:040x}", accounts[2])]
+        calls += [("anvil_setBalance", account, hex(peb)) for account, peb in [(STAKING, 9), (STAKING, 4), (STRANGER, 8)]]
+
+        def effects():
+            self.assertEqual(self.network.everywhere("eth_call", {"to": CONTRACT}), {json.dumps(word(3))})
+            self.rpc("evm_mine")
+            return self.rpc.batch([(method, one) for method in ("eth_getBalance", "eth_getCode") for one in [*accounts, STAKING]])
+
+        single = [self.ranger.batch([call])[0] for call in calls]
+        self.assertEqual([result["code"] for result in single if isinstance(result, dict)], [-32602] * 3 + [-32000] * 3)
+        state = effects()
+        self.assertEqual(state[:len(accounts) + 4], ["0x2"] * len(accounts) + ["0x9", "0x", READER, READER])
+        self.rpc("anvil_reset")
+        self.assertEqual(self.ranger.batch(calls), single)
+        self.assertEqual(effects(), state)
+
     def test_concurrent_cheat_codes_are_applied_once_each(self):
         def add(node):
             for number in range(20):

@@ -17,7 +17,7 @@ extension RPCMethod {
         switch body {
         case .immediate(let run), .reading(let run): try run(arguments, &writer)
         case .asking(let run): try await run(arguments, &writer)
-        case .together(let run): writer.hex(try await run([arguments])[0].get())
+        case .together(let run): writer.value(try await run([arguments])[0].get())
         case .subscribing: throw .internalError("\(name) needs a connection")
         }
     }

@@ -22,14 +22,24 @@ extension ChainQueries {
         _ methods: [MethodIdentity], _ summary: String, _ parameters: [Parameter] = [], trueFor: [String] = [],
         _ body: @escaping @Sendable (Arguments) async throws(RPCError) -> Void
     ) -> [RPCMethod] {
+        confirming(methods, summary, parameters, trueFor: trueFor) { confirmation in
+            .asking { arguments, writer throws(RPCError) in
+                try await body(arguments)
+                writer.value(confirmation)
+            }
+        }
+    }
+
+    /// The same with any kind of body, which is given the result to return.
+    package func confirming(
+        _ methods: [MethodIdentity], _ summary: String, _ parameters: [Parameter], trueFor: [String],
+        _ body: (JSONValue) -> RPCMethod.Body
+    ) -> [RPCMethod] {
         methods.map { method in
             let returnsTrue = dialect(of: method.name).confirmsWithTrue || trueFor.contains(method.name)
             return RPCMethod(
                 method, summary, parameters, result: returnsTrue ? "true" : "null",
-                .asking { arguments, writer throws(RPCError) in
-                    try await body(arguments)
-                    if returnsTrue { writer.bool(true) } else { writer.null() }
-                })
+                body(returnsTrue ? .bool(true) : .null))
         }
     }
 

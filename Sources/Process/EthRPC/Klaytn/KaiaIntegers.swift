@@ -45,7 +45,7 @@ extension RPCMethod {
             case .asking(let run): .asking { given, writer throws(RPCError) in try await run(adapted(given), &writer) }
             case .subscribing(let run):
                 .subscribing { given, caller, writer throws(RPCError) in try run(adapted(given), caller, &writer) }
-            // These only send transactions.
+            // Those with Kaia's names only send transactions.
             case .together: body
             }
         return RPCMethod(description, adapting)

@@ -67,7 +67,7 @@ package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
             AccountMethod.eth_sendTransaction,
             "Fills in missing fields, signs the transaction with a development account, and sends it.",
             [.required("transaction", .call)], result: "transaction hash",
-            .together { calls in await context.sendTransactions(calls) }),
+            .sending { calls in await context.sendTransactions(calls) }),
     ]
 }
 

@@ -12,7 +12,7 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             EthAPI.sendRawTransaction.description,
-            .together { calls in await context.submit(calls) }),
+            .sending { calls in await context.submit(calls) }),
         RPCMethod(
             EthAPI.transaction.description,
             .asking { arguments, writer throws(RPCError) in

@@ -79,7 +79,7 @@ extension Dispatcher {
         }
     }
 
-    typealias Together = @Sendable ([Arguments]) async -> [Result<Hash32, RPCError>]
+    typealias Together = @Sendable ([Arguments]) async -> [Result<JSONValue, RPCError>]
 
     /// The first calls that go to one method which takes them together.
     private func neighbours(in batch: ArraySlice<JSONValue>, of caller: Caller?) -> (calls: [RPCCall], body: Together?)
@@ -109,10 +109,12 @@ extension Dispatcher {
             }
         }
         let began: ContinuousClock.Instant = .now
-        let results: [Result<Hash32, RPCError>] = await body(accepted)
+        let results: [Result<JSONValue, RPCError>] = await body(accepted)
         let share: Duration = (.now - began) / calls.count
         for (call, outcome) in zip(calls, outcomes(refused: refusals, others: results)) {
-            answer(call, since: .now - share, to: &writer) { writer throws(RPCError) in writer.hex(try outcome.get()) }
+            answer(call, since: .now - share, to: &writer) { writer throws(RPCError) in
+                writer.value(try outcome.get())
+            }
         }
     }
 

@@ -14,7 +14,14 @@ package struct RPCMethod: Sendable {
         /// Talks back later: from memory, and only where the caller can be talked to.
         case subscribing(@Sendable (Arguments, Caller, inout JSONWriter) throws(RPCError) -> Void)
         /// Takes neighbouring calls of one batch together; one result for each, in order.
-        case together(@Sendable ([Arguments]) async -> [Result<Hash32, RPCError>])
+        case together(@Sendable ([Arguments]) async -> [Result<JSONValue, RPCError>])
+
+        /// Submits the transactions of neighboring calls together, and returns their hashes.
+        package static func sending(_ send: @escaping @Sendable ([Arguments]) async -> [Result<Hash32, RPCError>])
+            -> Self
+        {
+            .together { calls in await send(calls).map { result in result.map { .string($0.hex) } } }
+        }
     }
 
     package let description: MethodDescription

@@ -9,17 +9,21 @@ import RPCServer
 import StateFiles
 import ToolProfiles
 
+private typealias AccountChange = @Sendable (Address, Arguments) throws(RPCError) -> Override.Change
+
 /// The cheat codes that change an account. The `evm_setAccount` names are Ganache's, which returns true.
 func stateCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
     func setter(
         _ method: CheatCodeMethod, _ summary: String, _ parameters: [Parameter], trueFor: [String] = [],
-        _ change: @escaping @Sendable (Address, Arguments) throws(RPCError) -> Override.Change
+        _ change: @escaping AccountChange
     ) -> [RPCMethod] {
         let ganache: [String] = method.declaredTraits.aliases.filter { $0.hasPrefix("evm_") }
-        return context.cheatCode(
+        return context.confirming(
             method.withAliases, summary, [.required("address", .address)] + parameters,
             trueFor: trueFor + (context.cheatCodes.tool.confirmsGanacheNames ? ganache : [])
-        ) { arguments throws(RPCError) in try await context.apply(change(arguments.address(0), arguments)) }
+        ) { confirmation in
+            .together { calls in await context.set(calls, change).map { $0.map { confirmation } } }
+        }
     }
     var table = setter(
         .anvil_setBalance, "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]
@@ -54,4 +58,31 @@ func stateCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         try await context.apply(.addedBalance(address, min(amount, room)))
     }
     return table
+}
+
+extension DevelopmentChain {
+    /// Applies neighboring calls of a batch in one step, so that the other nodes are awaited only once.
+    fileprivate func set(_ calls: [Arguments], _ change: AccountChange) async -> [Result<Void, RPCError>] {
+        // A change of a system contract can be refused because of the change before it.
+        let areIndependent: Bool = calls.allSatisfy { (try? $0.address(0)).map(SystemAddress.builtIn.contains) != true }
+        if areIndependent, cheatCodes.overrides != nil { return await setAtOnce(calls, change) }
+        var results: [Result<Void, RPCError>] = []
+        for call in calls { results += Task.isCancelled ? [.failure(.timeout)] : await setAtOnce([call], change) }
+        return results
+    }
+
+    /// An invalid call fails alone. The valid ones succeed or fail together.
+    private func setAtOnce(_ calls: [Arguments], _ change: AccountChange) async -> [Result<Void, RPCError>] {
+        let changes: [Result<Override.Change, RPCError>] = calls.map { call in
+            Result { () throws(RPCError) in
+                let one: Override.Change = try change(call.address(0), call)
+                if cheatCodes.overrides != nil { try check([one]) }
+                return one
+            }
+        }
+        let valid: [Override.Change] = changes.compactMap { try? $0.get() }
+        var applied: Result<Void, RPCError> = .success(())
+        do { if !valid.isEmpty { try await apply(valid) } } catch { applied = .failure(error) }
+        return changes.map { $0.flatMap { _ in applied } }
+    }
 }

@@ -204,7 +204,7 @@ extension ShardRouter {
                 AccountMethod.eth_sendRawTransaction, "Sends a transaction to its sender's shard.",
                 [.required("transaction", .data)],
                 result: "hash",
-                .together { calls in
+                .sending { calls in
                     await self.submit(
                         calls.map { call in Result { () throws(RPCError) in try call.data(0).withoutKaiaPrefix } })
                 }),
