@@ -861,6 +861,7 @@ let toolsTests: [Target] = [
             "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner",
             .nio, .nioPosix, .nioHTTP1,
         ]),
+    tests("SignalTests", uses: ["Launcher"]),
     tests(
         "ProcessTests",
         uses: [

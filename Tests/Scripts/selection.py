@@ -18,7 +18,7 @@ from catalog import CLIENT_PACKAGES, VYPER_PACKAGES, Catalog, DeclarationError  
 from changes import ChangeError, Impact, changed_files, files_of, text_of  # noqa: E402
 from costs import Cost, divide  # noqa: E402
 from scheduler import Lane  # noqa: E402
-from swift_parts import CORE_MODULES, PROCESS_MODULES, PROCESS_SHARDS, SOCKET_MODULES, is_swift  # noqa: E402
+from swift_parts import CORE_MODULES, PROCESS_MODULES, PROCESS_SHARDS, SIGNAL_MODULES, SOCKET_MODULES, is_swift  # noqa: E402
 
 CATALOG = Catalog()
 
@@ -88,7 +88,7 @@ class PlanTests(unittest.TestCase):
 
     def test_every_swift_entry_names_a_module_or_suite_that_exists(self):
         entries = [entry for entries in [*(feature.swift for feature in CATALOG.features.values()), *PROCESS_SHARDS] for entry in entries]
-        for entry in filter(is_swift, entries + CORE_MODULES + SOCKET_MODULES + PROCESS_MODULES):
+        for entry in filter(is_swift, entries + CORE_MODULES + SOCKET_MODULES + SIGNAL_MODULES + PROCESS_MODULES):
             with self.subTest(entry):
                 module, *suites = re.split("[./]", entry)
                 source = "".join(file.read_text("utf-8") for file in REPOSITORY.glob(f"Tests/*/{module}/**/*.swift"))
@@ -112,9 +112,14 @@ class PlanTests(unittest.TestCase):
             return "--skip" not in matching and ("--filter" in matching or "--filter" not in command)
 
         commands = [part.command for part in self.plan.everything() if "swift_tests" in part.command]
-        suites = [f"{module}.NewSuite" for module in ["NewTests", *CORE_MODULES, *SOCKET_MODULES, *PROCESS_MODULES]]
+        suites = [f"{module}.NewSuite" for module in ["NewTests", *CORE_MODULES, *SOCKET_MODULES, *SIGNAL_MODULES, *PROCESS_MODULES]]
         for suite in suites + [suite for shard in PROCESS_SHARDS for suite in shard]:
             self.assertEqual(sum(selects(command, f"{suite}/test()") for command in commands), 1, suite)
+
+    def test_no_exit_test_shares_a_process_with_tests_that_start_children(self):
+        files = [file for module in SOCKET_MODULES + PROCESS_MODULES for file in REPOSITORY.glob(f"Tests/*/{module}/**/*.swift")]
+        self.assertTrue(files)
+        self.assertEqual([file.name for file in files if "processExitsWith" in file.read_text("utf-8")], [])
 
     def test_the_full_run_names_every_class_of_the_package_tests(self):
         script = "Tests/Packages/packages.py"

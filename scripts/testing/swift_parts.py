@@ -12,6 +12,9 @@ CORE_MODULES: list[str] = ["ConsensusTests", "ValidationTests", "EVMTests", "Fau
 # Modules with deadlines, which must not compete with CPU-bound tests. All other modules are CPU-bound.
 SOCKET_MODULES: list[str] = ["NetworkTests", "RPCTests", "LauncherTests", "ConformanceTests"]
 PROCESS_MODULES: list[str] = ["ProcessTests"]
+# Exit tests with deadlines. They must not share a process with tests that start children: Swift Testing waits for any
+# child, and never gets past a zombie that is not its own.
+SIGNAL_MODULES: list[str] = ["SignalTests"]
 # Process tests start one network at a time. The full run gives each of these groups a process, and the rest another.
 PROCESS_SHARDS: list[list[str]] = [
     [
@@ -36,10 +39,11 @@ def core() -> Part:
 def all_but_core() -> list[Part]:
     sharded = [suite for shard in PROCESS_SHARDS for suite in shard]
     return [
-        cpu(options("--skip", CORE_MODULES + SOCKET_MODULES + PROCESS_MODULES)),
+        cpu(options("--skip", CORE_MODULES + SOCKET_MODULES + SIGNAL_MODULES + PROCESS_MODULES)),
         processes("rest", options("--filter", PROCESS_MODULES) + options("--skip", sharded)),
         *(processes(str(number), options("--filter", shard)) for number, shard in enumerate(PROCESS_SHARDS, 1)),
         sockets(options("--filter", SOCKET_MODULES)),
+        signals(options("--filter", SIGNAL_MODULES)),
     ]
 
 
@@ -51,9 +55,11 @@ def selection(entries: Sequence[str]) -> list[Part]:
     entries = without_subsets(entries)
     with_processes = [entry for entry in entries if module_of(entry) in PROCESS_MODULES]
     with_sockets = [entry for entry in entries if module_of(entry) in SOCKET_MODULES]
-    others = [entry for entry in entries if entry not in with_processes + with_sockets]
+    with_signals = [entry for entry in entries if module_of(entry) in SIGNAL_MODULES]
+    others = [entry for entry in entries if entry not in with_processes + with_sockets + with_signals]
     parts = [cpu(options("--filter", others))] if others else []
     parts += [sockets(options("--filter", with_sockets))] if with_sockets else []
+    parts += [signals(options("--filter", with_signals))] if with_signals else []
     if any(entry.endswith(":") for entry in with_processes):
         # Files and suites overlap, and one process runs each test only once.
         parts.append(processes("affected", options("--filter", with_processes)))
@@ -72,6 +78,10 @@ def sockets(filters: list[str]) -> Part:
     return Part(
         "swift-sockets", Lane.TIMED, [STEPS, "swift_tests", *filters], needs=["build-tests"], installs=["lsof"],
         environment=NO_BACKTRACES | {"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(SOCKET_TESTS_AT_ONCE_MAX)})
+
+
+def signals(filters: list[str]) -> Part:
+    return Part("swift-signals", Lane.TIMED, [STEPS, "swift_tests", *filters], needs=["build-tests"], environment=NO_BACKTRACES)
 
 
 def processes(name: str, filters: list[str]) -> Part:

@@ -3,6 +3,7 @@ import ChainClient
 import Configuration
 import Fixtures
 import JSON
+import Platform
 import Primitives
 import Testing
 
@@ -40,7 +41,10 @@ struct `A client of a network with a paused node` {
         try System.makeDirectory(network.folder.directory(of: "cn2"))
         let identity: ProcessIdentity = try process.start(
             executable: folder.write("#!/bin/sh\nexec sleep 600\n", to: "program", mode: 0o755))
-        defer { withExtendedLifetime(folder) { _ = identity.send(9) } }
+        defer {
+            // A zombie would block the exit tests, which share this process in a plain `swift test`.
+            withExtendedLifetime(folder) { if identity.send(SIGKILL) { waitpid(identity.id, nil, 0) } }
+        }
         try await body((ChainClient(nodes.map(network.address), chainID: 1, startingAt: index), servers[1], process))
         for server in servers { try await server.stop() }
     }
