@@ -10,6 +10,9 @@ struct PendingOverrides: Sendable {
     static let appliedMax: Int = 4 * BlockCheats.overridesMax
     /// An id ends in this many bits of its origin's address.
     private static let originBits: UInt64 = 16
+    /// The rest of an id counts these parts of a millisecond, which suffices until 2109. Each override takes one. With
+    /// whole milliseconds, a burst would run minutes ahead of the clock, and overwrite later overrides of other nodes.
+    private static let idsPerMillisecond: UInt64 = 64
 
     /// In ascending order of id.
     private(set) var all: [Override] = []
@@ -59,7 +62,7 @@ struct PendingOverrides: Sendable {
 
     /// Gives `changes` ids above all that this node has seen.
     func numbered(_ changes: [Override.Change], by origin: Address, at unixMilliseconds: UInt64) -> [Override] {
-        let first = max(unixMilliseconds, (highestID >> Self.originBits) + 1)
+        let first = max(unixMilliseconds * Self.idsPerMillisecond, (highestID >> Self.originBits) + 1)
         let suffix = UInt64(origin.word2) & (1 << Self.originBits - 1)
         return changes.enumerated().map { Override(id: (first + UInt64($0)) << Self.originBits | suffix, $1) }
     }

@@ -129,4 +129,12 @@ import Validation
         #expect(pending.next(within: (1, 1 << 20), mayMine: true) == ([gift], true))
         #expect(pending.numbered([.baseFee(2)], by: .zero, at: 0)[0].id > 9)
     }
+
+    @Test(arguments: [1, 1_000, 131_072])
+    func `a later override of a node that has heard nothing is ordered after a burst`(count: Int) throws {
+        let (now, burst) = (UInt64(1_800_000_000_000), [Override.Change](repeating: .baseFee(1), count: count))
+        let earlier = try #require(PendingOverrides(head: 0).numbered(burst, by: .zero, at: now).last)
+        let later = PendingOverrides(head: 0).numbered([.baseFee(2)], by: .zero, at: now + UInt64(count / 64 + 1))
+        #expect(later[0].id > earlier.id)
+    }
 }
