@@ -14,7 +14,7 @@ struct LogsCommand: AnyReleaseCommand {
     var node: String?
     @Flag(name: .shortAndLong, help: "Keep printing new lines until Ctrl-C.")
     var follow = false
-    @Option(name: [.customShort("n"), .long], help: "The number of lines to print from each log.")
+    @Option(name: [.customShort("n"), .long], help: "The number of lines to print from each log, up to 10,000.")
     var lines = 40
     @OptionGroup var options: NetworkOptions
 
