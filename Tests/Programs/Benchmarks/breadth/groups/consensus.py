@@ -25,7 +25,7 @@ def council(trial: Trial) -> None:
     trial.repeat("send", lambda: node.transact(TRANSFER), Job.LINEAR, reason=VOTES)
     trial.method(node, "evm_mine", job=Job.LINEAR, reason=VOTES)
     trial.repeat("anvil_setBalance", lambda: set_balance(node), Job.LINEAR)
-    trial.repeat("snapshot and revert", lambda: node.revert(node("evm_snapshot")), Job.LINEAR)
+    trial.repeat("snapshot and revert", lambda: node.revert(node("evm_snapshot")), Job.LINEAR, reason=LINKS)
     for method in ("council_health", "council_conduct", "council_scores", "testnet_network", "testnet_explain"):
         trial.method(node, method, job=Job.LINEAR)
     trial.repeat("GET /metrics", lambda: node.get("/metrics"), Job.LINEAR)

@@ -15,6 +15,7 @@ from support.subscribers import Subscriber, subscriber
 
 TRANSACTIONS_PER_READ = 10
 TRANSACTIONS_PER_SUBSCRIPTION = 10
+FIRST_POLLS = "the first polls also fetch the last 64 blocks, and the small chain has fewer"
 
 
 def gateway(trial: Trial) -> None:
@@ -29,12 +30,12 @@ def gateway(trial: Trial) -> None:
     trial.method(proxy, "eth_getBalance", DEV0, "latest")
     trial.method(proxy, "eth_getLogs", all_logs, job=Job.LINEAR, reason=FITS_CACHE)
     trial.method(proxy, "eth_getFilterLogs", proxy("eth_newFilter", all_logs), job=Job.LINEAR, reason=FITS_CACHE)
-    trial.method(proxy, "eth_getFilterChanges", proxy("eth_newBlockFilter"))
+    trial.method(proxy, "eth_getFilterChanges", proxy("eth_newBlockFilter"), reason=FIRST_POLLS)
     trial.repeat("batch of receipts", lambda: proxy.batch("eth_getTransactionReceipt", reads), Job.LINEAR)
     trial.repeat("send", lambda: proxy.transact(TRANSFER))
     with subscriber(url) as client:
         heads = client("eth_subscribe", "newHeads")
-        trial.repeat("mine until the new head arrives", lambda: (node("evm_mine"), client.take(heads)))
+        trial.repeat("mine until the new head arrives", lambda: (node("evm_mine"), client.take(heads)), reason=FIRST_POLLS)
     trial.commands(network, "gateway set --fault 'lag blocks=2 rate=50%' --seed 1")
     trial.repeat("batch of balances with a lag", lambda: proxy.batch("eth_getBalance", [[DEV0, "latest"]] * len(reads)), Job.LINEAR)
     trial.queries(network, "gateway status")
