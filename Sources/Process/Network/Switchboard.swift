@@ -20,7 +20,7 @@ final class Switchboard {
     private var batchTimer: Scheduled<Void>?
 
     private var nextID: UInt64 = 1
-    private var roster: Roster
+    private(set) var roster: Roster
     private var toPump: [Connection] = []
     private var counters = NetworkStatistics()
     /// The injected faults, by the address of the peer's key.

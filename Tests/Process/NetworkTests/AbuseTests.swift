@@ -1,9 +1,10 @@
 import Crypto
 import NIOCore
 import NIOPosix
-import Network
 import Primitives
 import Testing
+
+@testable import Network
 
 /// Peers that follow no rules: silence, garbage, lengths that lie.
 @Suite struct AbuseTests {
@@ -64,20 +65,27 @@ import Testing
     }
 
     @Test func `a frame that is begun and not finished ends the connection`() async throws {
-        var limits = patientLimits
-        (limits.frameTimeout, limits.heartbeatInterval) = (.milliseconds(300), .milliseconds(75))
-        let node = try await TestNode(1, limits: limits)
+        let node = try await TestNode(1)
         try await with(node) {
             let client = try await RawClient(to: node.endpoint, key: nodeKey(2))
             try await client.negotiate()
-            try await client.write([0, 0, 0, 9, 1])
-            // Dripping does not help: the time runs from the first byte.
-            var drips = 0
-            try await wait("it was closed") {
-                drips += 1
-                if drips < 4 { try? await client.write([1]) }
-                return client.now.isClosed && node.log.now.disconnected.count == 1
+            func heard() async throws -> (first: NIODeadline?, last: NIODeadline?) {
+                try await node.act { network in
+                    let connection = network.switchboard.value.roster.all.first
+                    return (connection?.frameBeganAt, connection?.lastHeardAt)
+                }
             }
+            try await client.write([0, 0, 0, 9, 1])
+            try await wait("the frame has begun") { try await heard().first != nil }
+            let began = try #require(try await heard().first)
+            // Dripping does not help: the time runs from the first byte.
+            try await client.write([1])
+            try await wait("a further byte has arrived") { try await heard().last != began }
+            let deadline = began + TimeAmount(patientLimits.frameTimeout)
+            try await node.act { $0.switchboard.value.sweep(at: deadline) }
+            #expect(try await node.act { $0.statistics.inbound } == 1)
+            try await node.act { $0.switchboard.value.sweep(at: deadline + .nanoseconds(1)) }
+            try await wait("it was closed") { client.now.isClosed && node.log.now.disconnected.count == 1 }
             #expect(node.log.now.disconnected[0].reason == .frameTimedOut)
         }
     }
