@@ -135,14 +135,15 @@ struct PortClaim: Equatable {
         let start = ContinuousClock.now
         var isReported = false
         for claim in claims {
-            var conflict = PortConflict(claim.endpoint)
-            while let patience = conflict?.patience, ContinuousClock.now < start + patience {
+            // Searching for a port's holder can take seconds, so a check counts from its beginning.
+            var (checked, conflict) = (ContinuousClock.now, PortConflict(claim.endpoint))
+            while let patience = conflict?.patience, checked < start + patience {
                 if conflict == .closing, !isReported {
                     report("waiting for port \(claim.endpoint.port), which a recently closed connection still occupies")
                     isReported = true
                 }
                 guard await Poll(every: .milliseconds(250)).next() else { break }
-                conflict = PortConflict(claim.endpoint)
+                (checked, conflict) = (.now, PortConflict(claim.endpoint))
             }
             guard let conflict else { continue }
             let error = TestnetError.portTaken(claim.message(conflict, canMove: canMove))

@@ -127,7 +127,7 @@ struct `A network's ports` {
         func `are waited for while whoever had them is ending`() async throws {
             let endpoint = Ports(base: try unusedPort()).rpc(0)
             // Bound and not listening: in no list of the system.
-            let ending = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+            let ending = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
             var address = sockaddr_in()
             address.sin_family = sa_family_t(AF_INET)
             address.sin_port = in_port_t(endpoint.port).bigEndian
@@ -138,12 +138,12 @@ struct `A network's ports` {
             }
             try #require(code == 0)
             #expect(PortConflict(endpoint) == .taken(by: nil))
-            let end = Task {
-                try await Task.sleep(for: .milliseconds(300))
+            // Not in a task, because other tests can occupy all threads of the pool for seconds.
+            let end = MultiThreadedEventLoopGroup.singleton.next().scheduleTask(in: .milliseconds(300)) {
                 close(ending)
             }
             try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: true) { _ in }
-            try await end.value
+            #expect(try await end.futureResult.get() == 0)
         }
 
         @Test(arguments: [true, false])
