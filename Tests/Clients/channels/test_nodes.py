@@ -15,7 +15,7 @@ from web3 import Web3
 
 from nodes import expect
 from support.client import poll_command
-from support.constants import KLAY
+from support.constants import KLAY, PAST_SETTLEMENT
 from support.dashboard import PICTURES, Dashboard
 from support.network import Network
 from support.paths import REPOSITORY
@@ -383,7 +383,8 @@ def lost_log_is_reported(channels):
     net = int(channels.channels()["hub2", "bob"]["net"])
     channels.run("close", "bob", "hub2", "--no-wait")
     channels.chain.wait("bob's answer", lambda: channels.nodes()["bob"]["status"]["counts"].get("closeAnswered"))
-    channels.chain.ask("hardhat_mine", "0x200")
+    # The chain has had a child, so it seals each of these blocks.
+    channels.chain.ask("hardhat_mine", PAST_SETTLEMENT)
     channels.chain.ask("evm_increaseTime", 500)
     settled = channels.run("close", "bob", "hub2")
     expect(int(settled["net"]) == -net, f"expected {-net}, found {settled}")

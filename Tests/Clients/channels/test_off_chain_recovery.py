@@ -8,13 +8,11 @@ import urllib.request
 from web3 import Web3
 
 from support.client import DEADLINE, poll_command, wait_until
-from support.constants import GWEI, KLAY
+from support.constants import GWEI, KLAY, PAST_SETTLEMENT
 from support.network import REAL_TIME, Network
 
 MONTH = 30 * 86_400
 BLOCK_MILLISECONDS = 250
-# More blocks than the settlement timeout has.
-PAST_TIMEOUT = hex(100)
 WITHDRAWAL = Web3.keccak(text="ChannelWithdraw(uint256,address,uint256)").to_0x_hex()
 
 
@@ -107,7 +105,7 @@ class Payments(Services):
         before, snapshot = int(self.channel("bob", "hub1")["spendable"]), self.jump_a_month()
         bob = self.status("channel", "bob")["account"]
         self.command("channel withdraw bob hub1 40")
-        self.chain("hardhat_mine", PAST_TIMEOUT)
+        self.chain("hardhat_mine", PAST_SETTLEMENT)
         self.command("channel kill bob")
         self.chain("evm_revert", snapshot)
         wait_until("the hub has submitted it", lambda: self.chain("eth_getLogs", {
@@ -165,7 +163,7 @@ class Settlements(Services):
         return bool(self.chain("txpool_contentFrom", self.status("channel", name)["account"])["pending"])
 
     def settle(self, name, partner):
-        self.chain("hardhat_mine", PAST_TIMEOUT)
+        self.chain("hardhat_mine", PAST_SETTLEMENT)
         self.mine_by_the_clock()
         wait_until("the channel is settled", lambda: self.channel(name, partner)["state"] == "settled")
         return int(self.channel(name, partner)["net"])

@@ -9,4 +9,6 @@ MAILBOX = "0x0000000000000000000000000000000000000407"
 GWEI = 10**9
 CREATE2_DEPLOYER = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
 PAYMENT = {"from": DEV0, "to": STRANGER, "value": "0x1"}
+# More blocks than the default settlement timeout of a channel has.
+PAST_SETTLEMENT = hex(100)
 MNEMONIC = "test test test test test test test test test test test junk"
