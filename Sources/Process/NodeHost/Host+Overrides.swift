@@ -37,6 +37,8 @@ extension Host {
             return .failure(FaultRefusal("the chain has halted: \(reason)"))
         }
         guard changes.isEmpty || !gate.isClosed else { return .failure(FaultRefusal(WorkGate.refusal)) }
+        // The ids order the cheat codes of different nodes by time, and an idle node knows only that of its last event.
+        if !changes.isEmpty { readClock() }
         guard let overrides = node.numbered(changes) else {
             return .failure(FaultRefusal("too many cheat codes are waiting for a block: mine one first"))
         }

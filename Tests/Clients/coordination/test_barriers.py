@@ -126,6 +126,21 @@ class Nodes(Case):
         self.network.run("rollback", "0")
         self.expect_balance(self.nodes[1:], 0)
 
+    def test_the_later_cheat_code_of_a_partition_wins(self):
+        cn1, _, cn3, *_ = self.nodes
+        accounts = [f"0x{0xabc000 + number:040x}" for number in range(20)]
+        self.network.run("partition", "cn1,cn2", "/", "cn3,cn4,rn1")
+        for number, account in enumerate(accounts):
+            # The node of the second call has been idle, and the sides take turns.
+            earlier, later = (cn1, cn3) if number % 2 else (cn3, cn1)
+            for _ in range(3):
+                earlier("anvil_setBalance", account, 1)
+            later("anvil_setBalance", account, 2)
+        self.network.run("heal")
+        cn1("evm_mine")
+        for node in self.nodes:
+            self.assertEqual(node.batch([("eth_getBalance", account, "latest") for account in accounts]), ["0x2"] * len(accounts))
+
     def test_a_revert_does_not_need_the_node_that_took_the_snapshot(self):
         cn1, cn2, *_ = self.nodes
         cn1("anvil_setBalance", STRANGER, 5)
