@@ -23,6 +23,14 @@ extension Node {
         return overrides.hasRoom(for: numbered) ? numbered : nil
     }
 
+    /// How long a node that lacks these ids would still give lower ones. It is at most the time that they span, because
+    /// a peer with a wrong clock can have raised them by any amount.
+    package func lead(ofOverrides ids: [UInt64], at unixMilliseconds: UInt64) -> Duration {
+        guard let first = ids.first, let last = ids.last else { return .zero }
+        let start: UInt64 = max(unixMilliseconds, PendingOverrides.millisecond(of: first))
+        return .milliseconds(max(start, PendingOverrides.millisecond(of: last) + 1) - start)
+    }
+
     /// Whether a rollback is in progress, which discards whatever clients send meanwhile.
     public var isRollingBack: Bool { runState.isRollingBack }
 

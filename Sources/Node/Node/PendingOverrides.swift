@@ -67,6 +67,9 @@ struct PendingOverrides: Sendable {
         return changes.enumerated().map { Override(id: (first + UInt64($0)) << Self.originBits | suffix, $1) }
     }
 
+    /// The Unix millisecond to which an id belongs.
+    static func millisecond(of id: UInt64) -> UInt64 { (id >> originBits) / idsPerMillisecond }
+
     /// Returns those that are new.
     mutating func add(_ overrides: [Override]) -> [Override] {
         var (added, isOrdered) = ([Override](), true)

@@ -55,6 +55,12 @@ extension Host {
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
     }
 
+    /// Returns once the clock has passed these ids, so that a node which lacks them gives a later cheat code a higher one.
+    func waitForClock(toPass ids: [UInt64]) async {
+        let lead: Duration = node.lead(ofOverrides: ids, at: wallClockMilliseconds)
+        if lead > .zero { await pause(lead) }
+    }
+
     /// A later call of the batch may have replaced the chain, which ends this host and its threads.
     @Sendable private nonisolated func syncOverrides() async -> String? {
         hasStopped ? nil : await overrideJournal?.sync()

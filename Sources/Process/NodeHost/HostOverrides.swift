@@ -26,6 +26,7 @@ struct HostOverrides: OverrideService {
         if (expected.isEmpty && !changes.isEmpty) || !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
             _ = try await coordinator.run(.cheatCode(eraID: eraID)).confirmed(
                 "the cheat code is in effect on this node")
+            await host.waitForClock(toPass: ids)
         }
         return ids
     }

@@ -55,6 +55,26 @@ class IdleChain(Case):
                 self.assertEqual(call_count(network.clients, "evm_mine"), before)
 
 
+class Partitions(Case):
+    def expect_the_later_cheat_code_to_win(self, batch_size):
+        with Network(council=4, rangers=0) as network:
+            cn1, _, cn3, _ = nodes = network.clients
+            for amount in range(2, 10):
+                network.run("partition", "cn1,cn2", "/", "cn3,cn4")
+                cn1.batch([("anvil_setBalance", STRANGER, "0x1")] * batch_size)
+                cn3("anvil_setBalance", STRANGER, hex(amount))
+                network.run("heal")
+                cn1("evm_mine")
+                self.expect_balance(nodes, amount)
+
+    def test_the_later_cheat_code_wins_on_an_idle_node(self):
+        self.expect_the_later_cheat_code_to_win(batch_size=1)
+
+    def test_the_later_cheat_code_wins_after_a_burst(self):
+        """Only an optimized program is fast enough for its ids to be ahead of the clock."""
+        self.expect_the_later_cheat_code_to_win(batch_size=1_000)
+
+
 class Nodes(Case):
     def setUp(self):
         self.network = self.enterContext(Network(like="anvil", rangers=1))
@@ -125,21 +145,6 @@ class Nodes(Case):
         self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
         self.network.run("rollback", "0")
         self.expect_balance(self.nodes[1:], 0)
-
-    def test_the_later_cheat_code_of_a_partition_wins(self):
-        cn1, _, cn3, *_ = self.nodes
-        accounts = [f"0x{0xabc000 + number:040x}" for number in range(20)]
-        self.network.run("partition", "cn1,cn2", "/", "cn3,cn4,rn1")
-        for number, account in enumerate(accounts):
-            # The node of the second call has been idle, and the sides take turns.
-            earlier, later = (cn1, cn3) if number % 2 else (cn3, cn1)
-            for _ in range(3):
-                earlier("anvil_setBalance", account, 1)
-            later("anvil_setBalance", account, 2)
-        self.network.run("heal")
-        cn1("evm_mine")
-        for node in self.nodes:
-            self.assertEqual(node.batch([("eth_getBalance", account, "latest") for account in accounts]), ["0x2"] * len(accounts))
 
     def test_a_revert_does_not_need_the_node_that_took_the_snapshot(self):
         cn1, cn2, *_ = self.nodes

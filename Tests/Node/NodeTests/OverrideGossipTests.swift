@@ -130,6 +130,15 @@ import Validation
         #expect(pending.numbered([.baseFee(2)], by: .zero, at: 0)[0].id > 9)
     }
 
+    @Test func `the lead of a burst ends when a later id is higher, and does not grow with a wrong clock`() {
+        let (now, burst) = (UInt64(1_800_000_000_000), [Override.Change](repeating: .baseFee(1), count: 1_000))
+        let ids = PendingOverrides(head: 0).numbered(burst, by: .zero, at: now).map(\.id)
+        let leads = [now - 3_600_000, now, now + 15, now + 16].map { node.lead(ofOverrides: ids, at: $0) }
+        #expect(leads == [16, 16, 1, 0].map { Duration.milliseconds($0) })
+        let later = [now + 15, now + 16].map { PendingOverrides(head: 0).numbered(burst, by: .zero, at: $0)[0].id }
+        #expect(later.map { $0 > ids[999] } == [false, true])
+    }
+
     @Test(arguments: [1, 1_000, 131_072])
     func `a later override of a node that has heard nothing is ordered after a burst`(count: Int) throws {
         let (now, burst) = (UInt64(1_800_000_000_000), [Override.Change](repeating: .baseFee(1), count: count))
