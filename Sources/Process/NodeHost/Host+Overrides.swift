@@ -58,6 +58,7 @@ extension Host {
     /// Returns once the clock has passed these ids, so that a node which lacks them gives a later cheat code a higher one.
     func waitForClock(toPass ids: [UInt64]) async {
         let lead: Duration = node.lead(ofOverrides: ids, at: wallClockMilliseconds)
+        // Only the clocks order the two sides of a partition, and no event marks the passing of time.
         if lead > .zero { await pause(lead) }
     }
 
