@@ -1,6 +1,6 @@
 /// The release of this program. All nodes of a network, and the commands that control it, must have the same one.
 package enum Release {
-    package static let version: String = "0.5.0"
+    package static let version: String = "0.6.0"
 
     private static let acceptance: TaskLocal<Bool> = .init(wrappedValue: false)
 

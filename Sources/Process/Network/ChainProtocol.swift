@@ -4,7 +4,7 @@ import Primitives
 /// handshake's transcript covers it, so two nodes that agree on it have proved to each other that they mean one genesis.
 public struct ChainProtocol {
     /// The version of the protocol that nodes talk with each other. Raise it with every change of the messages.
-    public static let version: UInt64 = 2
+    public static let version: UInt64 = 3
 
     let genesisHash: Hash32
 

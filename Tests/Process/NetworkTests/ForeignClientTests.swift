@@ -29,7 +29,7 @@ struct ForeignClientTests {
         return String(decoding: output, as: UTF8.self)
     }
 
-    private let ours = ["-alpn", "firetower/2/" + genesis.hex.dropFirst(2)]
+    private let ours = ["-alpn", "firetower/3/" + genesis.hex.dropFirst(2)]
 
     private func refusal(_ arguments: [String]) async throws -> DisconnectReason {
         let node = try await TestNode(1)
@@ -60,10 +60,10 @@ struct ForeignClientTests {
         #expect(reason == .handshakeFailed("peer did not return a certificate"))
     }
 
-    @Test(arguments: [1, 3] as [UInt64])
+    @Test(arguments: [2, 4] as [UInt64])
     func `a client of another protocol version is refused with both versions`(version: UInt64) async throws {
         let offer = ["-alpn", "firetower/\(version)/\(genesis.hex.dropFirst(2)),\(ours[1])"]
-        #expect(try await refusal(["-tls1_3"] + offer) == .otherVersion(ours: 2, theirs: version))
+        #expect(try await refusal(["-tls1_3"] + offer) == .otherVersion(ours: 3, theirs: version))
     }
 
     @Test func `TLS 1.2 is refused`() async throws {

@@ -139,7 +139,7 @@ import Testing
             #expect(first.log.now.failed[0].reason == .wrongChain(expected: other, found: nil))
             #expect(
                 second.log.now.refused[0].reason
-                    == .wrongChain(expected: genesis, found: "firetower/2/" + other.hex.dropFirst(2)))
+                    == .wrongChain(expected: genesis, found: "firetower/3/" + other.hex.dropFirst(2)))
             #expect(first.log.now.connected.isEmpty && second.log.now.connected.isEmpty)
             try await wait("the sockets are closed") {
                 let sockets = (try await first.connectionSockets(), try await second.connectionSockets())

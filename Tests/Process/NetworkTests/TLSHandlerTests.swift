@@ -138,7 +138,7 @@ private struct Wire {
         let wire = try Wire(clientGenesis: other)
         defer { wire.finish() }
         try wire.carry()
-        let offered = "firetower/2/" + other.hex.dropFirst(2)
+        let offered = "firetower/3/" + other.hex.dropFirst(2)
         #expect(wire.serverTop.reasons == [.wrongChain(expected: genesis, found: offered)])
         #expect(wire.clientTop.reasons == [.wrongChain(expected: other, found: nil)])
         #expect(wire.serverTop.key == nil && wire.clientTop.key == nil)
@@ -220,7 +220,7 @@ private struct Wire {
         let chain = ChainProtocol(genesisHash: genesis)
         let own = ChainProtocol.firstName(in: chain.offer)
         let next = ChainProtocol.firstName(in: chain.offer.dropFirst(own.count + 1))
-        #expect(next == Bytes("firetower/1/\(genesis.hex.dropFirst(2))".utf8))
-        #expect([own, next].map(chain.refusal) == [nil, .otherVersion(ours: 2, theirs: 1)])
+        #expect(next == Bytes("firetower/2/\(genesis.hex.dropFirst(2))".utf8))
+        #expect([own, next].map(chain.refusal) == [nil, .otherVersion(ours: 3, theirs: 2)])
     }
 }
