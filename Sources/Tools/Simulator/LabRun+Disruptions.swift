@@ -164,7 +164,8 @@ extension LabRun {
         if !keepsTransactions { world.resumeTransfers(at: index) }
         seen.tellRollback(to: height, common: commonHeight, byStep: step)
         for place in progress.indices {
-            progress[place].blocks = min(progress[place].blocks, Int(height))
+            progress[place].blocks = min(
+                progress[place].blocks, world.machines[indices[place]].chain.count(through: height))
             (progress[place].faults, world.hasNews[indices[place]]) = (0, true)
         }
         return nil

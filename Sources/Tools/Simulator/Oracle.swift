@@ -47,6 +47,8 @@ public struct Oracle: Sendable {
     private var states: [Hash32: State] = [:]
     /// It outlasts their states, because a node may fetch a long branch long after it was sealed.
     private var checkedBlocks: Set<Hash32> = []
+    /// The sealed block of each run, by the hash of the run's last block.
+    private var runs: [Hash32: Hash32] = [:]
     private var stateOrder: [Hash32] = []
     private let origin: SimulatedNetwork.Origin
     /// The latest decisions by which a machine goes on.
@@ -87,6 +89,9 @@ public struct Oracle: Sendable {
         executing executions: ExecutionCache
     ) {
         everSealed[block.hash] = CertifiedBlock(block: block.block, certificate: block.certificate)
+        if block.block.lastHeight > block.number {
+            runs[block.block.extension.lastHash(ofBlock: block.hash)] = block.hash
+        }
         heed(eras)
         // Whoever has not heard of the latest decision goes on as before, for a while.
         if eras == self.eras { agree(on: block, by: machine) }
@@ -102,23 +107,25 @@ public struct Oracle: Sendable {
         guard let latest = eras.latest, self.eras.isOutdated(by: latest), eras != self.eras else { return }
         self.eras = eras
         var (kept, next): ([CertifiedBlock], Hash32) = ([], latest.block)
-        while let block = everSealed[next] {
+        while let block = everSealed[sealedHash(of: next)] {
             kept.append(block)
             next = block.block.header.parentHash
         }
         sealedBlocks = kept.reversed()
     }
 
+    /// The sealed block that a parent hash or a recovery record refers to.
+    private func sealedHash(of hash: Hash32) -> Hash32 { runs[hash] ?? hash }
+
     private mutating func agree(on block: SealedBlock, by machine: String) {
-        let position = Int(block.number) - 1
-        guard position < sealedBlocks.count else {
-            guard fork == nil || block.block.header.parentHash == sealedBlocks.last?.block.hash else { return }
+        let parent: Hash32 = sealedHash(of: block.block.header.parentHash)
+        guard let known = sealedBlocks.block(covering: block.number) else {
+            guard fork == nil || parent == sealedBlocks.last?.block.hash else { return }
             sealedBlocks.append(CertifiedBlock(block: block.block, certificate: block.certificate))
             return
         }
-        let known = sealedBlocks[position]
         guard known.block.hash != block.hash, fork == nil else { return }
-        lastCommonBlock = block.block.header.parentHash
+        lastCommonBlock = parent
         fork = Fork(
             height: block.number, blocks: [known.block.hash, block.hash],
             rounds: [known.certificate.round, block.certificate.round])
@@ -145,7 +152,7 @@ public struct Oracle: Sendable {
                     height: block.number, why: "it was sealed by only \(seals) of \(seats.counted("validator"))"))
         }
         guard states[block.hash] == nil, !isAboveWrong(block, in: eras) else { return }
-        guard let parent = states[block.block.header.parentHash] else {
+        guard let parent = states[sealedHash(of: block.block.header.parentHash)] else {
             if checkedBlocks.contains(block.hash) { return }
             return report(.unchecked(height: block.number))
         }
@@ -180,7 +187,7 @@ public struct Oracle: Sendable {
     }
 
     /// The state after `block`, for machines that have executed it too, so that they need not copy their own.
-    package func ledger(after block: Hash32) -> MemoryLedger? { states[block]?.ledger }
+    package func ledger(after block: Hash32) -> MemoryLedger? { states[sealedHash(of: block)]?.ledger }
 
     // MARK: Proofs
 

@@ -216,8 +216,7 @@ extension SimulatedMachine.Disk {
     }
 
     func certifiedHeader(at height: Height) -> CertifiedHeader? {
-        guard height >= 1, height <= Height(blocks.count), case let sealed = blocks[Int(height) - 1] else { return nil }
-        return CertifiedHeader(header: sealed.block.header, certificate: sealed.certificate)
+        blocks.block(covering: height).map { CertifiedHeader(header: $0.block.header, certificate: $0.certificate) }
     }
 
     /// As many heights of the archive as the store keeps.
@@ -250,18 +249,13 @@ extension SimulatedMachine.Disk {
 
     /// Up to `count` sealed blocks from `height` on, in order and without a gap, as the store reads them.
     package func run(from height: Height, count: UInt64) -> [CertifiedBlock] {
-        // Both numbers come from a peer: no sum of them may overflow.
-        let end = Height(blocks.count + followed.count)
-        guard count > 0, height >= 1, height <= end else { return [] }
-        var run: [CertifiedBlock] = []
-        for number in height...min(end, height + min(count, UInt64(Message.blocksMax)) - 1) {
-            if number <= Height(blocks.count) {
-                run.append(blocks[Int(number) - 1])
-            } else if let block = followed.first(where: { $0.block.number == number }) {
-                run.append(block)
-            } else {
-                break
-            }
+        guard height >= 1 else { return [] }
+        let countMax: Int = Int(min(count, UInt64(Message.blocksMax)))
+        var run: [CertifiedBlock] = Array(blocks[blocks.count(through: height - 1)...].prefix(countMax))
+        var next: Height = max(height, blocks.lastHeight + 1)
+        while run.count < countMax, let block = followed.first(where: { $0.block.number == next }) {
+            run.append(block)
+            next = block.block.lastHeight + 1
         }
         return run
     }

@@ -75,7 +75,8 @@ package enum SimulatedNetwork {
         package func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
             let recovery = rota.isSteady ? disk.eras.recovery(at: height) : nil
             if hasElectedCouncil, height > 0 {
-                let blocks = disk.blocks.prefix(Int(height) - 1).dropFirst(Int(recovery?.height ?? 0))
+                let blocks = disk.blocks.prefix(disk.blocks.count(through: height - 1))
+                    .dropFirst(disk.blocks.count(through: recovery?.height ?? 0))
                 for block in blocks.reversed() {
                     if let elected = block.block.extension.nextCouncil { return elected }
                 }

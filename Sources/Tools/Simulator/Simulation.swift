@@ -60,7 +60,7 @@ extension World {
     ///
     /// Liars are excused: nobody may want to talk to them.
     mutating func demandProgress() {
-        let wanted = Height(oracle.sealedBlocks.count) + scenario.livenessBlocks
+        let wanted = oracle.sealedBlocks.lastHeight + scenario.livenessBlocks
         let deadline = now + scenario.livenessPatience
         let isDone = run(until: deadline) { $0.firstBelow(wanted) == nil }
         guard !isDone, let late = firstBelow(wanted).map({ machines[$0] }) else {
@@ -131,7 +131,7 @@ extension SimulationReport {
         let trace = lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
         self.init(
             scenario: scenario, violation: worlds.lazy.compactMap(\.oracle.violation).first,
-            height: Height(worlds[0].oracle.sealedBlocks.count), digest: worlds.reduce(0) { $0 ^ $1.digest },
+            height: worlds[0].oracle.sealedBlocks.lastHeight, digest: worlds.reduce(0) { $0 ^ $1.digest },
             trace: trace.map(\.element.text), faultsRecorded: worlds[0].oracle.faults.count, world: worlds[0])
         descendants = Array(worlds.dropFirst())
     }

@@ -79,9 +79,9 @@ extension World {
         else { return false }
         let parent: Block =
             machines[index].disk.blocks.last { $0.block.lastHeight + 1 == vote.height }?.block ?? origin.block
-        guard parent.hash == block.header.parentHash, let ledger = oracle.ledger(after: parent.hash) else {
-            return false
-        }
+        guard parent.extension.lastHash(ofBlock: parent.hash) == block.header.parentHash,
+            let ledger = oracle.ledger(after: parent.hash)
+        else { return false }
         if let known = detection?.isInvalid[proposal.vote] { return known }
         let (chain, ancestry): (ChainSpec, Ancestry) = (
             spec(of: index), Ancestry(after: parent, council: council, under: origin.spec.rules)

@@ -87,9 +87,7 @@ private struct DiskArchive: BlockArchive {
     let disk: SimulatedMachine.Disk
     let accessLists: [Hash32: BlockAccessList]
 
-    private func block(at height: Height) -> CertifiedBlock? {
-        height >= 1 && height <= disk.blocks.count ? disk.blocks[Int(height) - 1] : nil
-    }
+    private func block(at height: Height) -> CertifiedBlock? { disk.blocks.block(sealedAt: height) }
 
     func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)? {
         block(at: height).map {

@@ -211,8 +211,8 @@ extension World {
         guard let ledger = oracle.ledger(after: parent.hash) else {
             return .unreadable("the simulator does not keep that state")
         }
-        return HostedChain(spec(of: index), head: parent.hash, ledger: ledger).result(
-            of: request, after: ChainHead(parent, certificate: nil))
+        let head: ChainHead = ChainHead(parent, certificate: nil)
+        return HostedChain(spec(of: index), head: head.hash, ledger: ledger).result(of: request, after: head)
     }
 
     private mutating func record(_ proof: FaultProof, _ fault: ProvenFault, at index: Int) {

@@ -71,7 +71,11 @@ extension World {
     }
 
     package func hash(at height: Height, of index: Int) -> Hash32 {
-        height == 0 ? genesis.hash : machines[index].disk.blocks[Int(height) - 1].block.hash
+        guard height > 0 else { return genesis.hash }
+        guard let hash = machines[index].disk.blocks.hash(at: height) else {
+            preconditionFailure("\(name(index)) has no block \(height)")
+        }
+        return hash
     }
 
     package func signed(_ recovery: RecoveryRecord, by key: NodePublicKey = decider) -> Decision {
@@ -90,13 +94,13 @@ extension World {
             return oracle.report(.usurped(machine: name(index), height: decision.recovery.height))
         }
         let blocks = machines[index].disk.blocks
-        let height = machines[index].disk.eras.lastShared(with: eras, head: Height(blocks.count)) {
+        let height = machines[index].disk.eras.lastShared(with: eras, head: blocks.lastHeight) {
             hash(at: $0, of: index)
         }
         oracle.heed(eras)
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
         let filter: ReplayFilter = machines[index].node?.replayFilter(for: eras) ?? .none
-        let left: [Block] = (keepsTransactions ? blocks[Int(height)...] : []).map { sealed in
+        let left: [Block] = (keepsTransactions ? blocks[blocks.count(through: height)...] : []).map { sealed in
             filter.repeatable(of: sealed.block) { recover($0.envelope)?.sender }
         }
         if !keepsTransactions { machines[index].disk.journal = [] }
@@ -148,13 +152,16 @@ extension World {
         }
         // Also if that block is invalid.
         if height == disk.store.tail.height { return disk.store }
+        let count: Int = disk.blocks.count(through: height)
+        let last: CertifiedBlock = disk.blocks[count - 1]
+        precondition(last.block.lastHeight == height, "a rollback does not end inside a run")
         var (ledger, next) = (origin.ledger, 0)
-        for position in (0..<Int(height)).reversed() {
+        for position in (0..<count).reversed() {
             guard let known = oracle.ledger(after: disk.blocks[position].block.hash) else { continue }
             (ledger, next) = (known, position + 1)
             break
         }
-        for block in disk.blocks[next..<Int(height)] {
+        for block in disk.blocks[next..<count] {
             do {
                 let parent = next == 0 ? origin.block : disk.blocks[next - 1].block
                 ledger.apply(
@@ -169,9 +176,8 @@ extension World {
                 preconditionFailure("a sealed block runs again: \(error)")
             }
         }
-        let last = disk.blocks[Int(height) - 1]
         return SimulatedMachine.Store(
-            ledger: ledger, tail: ChainHead(last.block, certificate: last.certificate), blockCount: Int(height))
+            ledger: ledger, tail: ChainHead(last.block, certificate: last.certificate), blockCount: count)
     }
 }
 

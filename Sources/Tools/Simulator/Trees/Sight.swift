@@ -16,7 +16,7 @@ package struct Sight: Sendable {
     package var rules: ChainRules { state.spec.rules }
     package var chainID: UInt64 { rules.chainID }
     package var block: Block { state.block }
-    package var height: Height { block.number }
+    package var height: Height { block.lastHeight }
     /// The sum of all balances.
     package var supply: UInt256 { state.ledger.supply }
 
@@ -24,7 +24,7 @@ package struct Sight: Sendable {
     package func isValid(_ block: Hash32) -> Bool { oracle.ledger(after: block) != nil }
 
     package func contains(_ block: Hash32, at height: Height) -> Bool {
-        height == 0 || oracle.sealedBlocks.dropFirst(Int(height) - 1).first?.block.hash == block
+        height == 0 || oracle.sealedBlocks.hash(at: height) == block
     }
 
     package func account(_ address: Address) -> Account {

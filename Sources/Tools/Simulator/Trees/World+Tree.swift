@@ -44,7 +44,7 @@ extension World {
 
     /// An honest machine of the latest era, which can decide a rollback.
     package var operatorMachine: Int? {
-        currentMachines.filter(isHonest).max { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
+        currentMachines.filter(isHonest).max { machines[$0].chain.lastHeight < machines[$1].chain.lastHeight }
     }
 
     /// Calls cheat codes at the operator's machine.
@@ -84,7 +84,7 @@ extension World {
         }
         let source = current[RestorePoint.node(among: heads) ?? 0]
         var eras = machines[source].disk.eras
-        let height = Height(machines[source].disk.blocks.count)
+        let height = machines[source].chain.lastHeight
         eras.begin(
             signed(
                 eras.next(
