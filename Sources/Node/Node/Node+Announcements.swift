@@ -21,7 +21,7 @@ extension Node {
         table.raiseHead(of: number, to: height)
         let isNeeded: Bool =
             height <= followedHeight
-            ? ranger.seals[height].map { $0.hash != announcement.block } ?? false
+            ? recentHash(at: height).map { $0 != announcement.block } ?? false
             : sync.beginCertificateRequest(at: height)
         if isNeeded { send(.getCertificate(height), to: [number]) }
     }

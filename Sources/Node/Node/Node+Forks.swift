@@ -7,8 +7,23 @@ import Ranger
 
 // Two certified blocks at one height, wherever they turn up: in an announcement, among blocks, in a proof.
 extension Node {
+    /// The hash of this node's block, sealed or derived. Nil above the head, and below the seals that it has in memory.
+    func recentHash(at height: Height) -> Hash32? {
+        guard let seal = ranger.seals.headers.last(where: { $0.height <= height }),
+            seal.height == height || height <= tail.height
+        else { return nil }
+        return EmptyRun.hash(seal.hash, movedBy: Int64(height - seal.height))
+    }
+
     /// Somebody announces that a block is sealed. Returns whether it is another than the one this node took.
     mutating func isRival(_ certificate: CommitCertificate, from number: PeerNumber) -> Bool {
+        // On this node's branch, a run of derived blocks covers that height.
+        if ranger.seals[certificate.height] == nil, recentHash(at: certificate.height) != nil {
+            if !forks.explains(certificate.block, at: certificate.height) {
+                searchForFork(through: certificate.height, at: number)
+            }
+            return true
+        }
         guard let own = ranger.seals[certificate.height], own.hash != certificate.block else { return false }
         guard !forks.explains(certificate.block, at: certificate.height) else {
             // Other seals for the same block: they may convict more.
@@ -46,6 +61,13 @@ extension Node {
     /// A block builds on another parent than ours, with all its seals: the sides have parted further down.
     mutating func strayed(_ block: CertifiedBlock, from number: PeerNumber) {
         searchForFork(through: block.block.number - 1, at: number)
+    }
+
+    /// Whether a peer's response lacks the first requested block, although its chain is that long. One of its runs of
+    /// derived blocks then covers the height, which cannot be so on this node's branch.
+    func skipsRequestedBlock(_ blocks: [CertifiedBlock], from number: PeerNumber) -> Bool {
+        guard let request = sync.request, request.peer == number else { return false }
+        return blocks.first.map { $0.block.number > request.from } ?? (table[number]?.hello?.head ?? 0 >= request.from)
     }
 
     /// A header and its seals, which hold. If it is the other side of a block of ours, that is a fork.

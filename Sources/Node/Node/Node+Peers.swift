@@ -144,9 +144,9 @@ extension Node {
         }
         offerProofs(to: [peer.number])
         if !hello.listen.isEmpty { table.learn(hello.listen, key: peer.address) }
-        // Its certificate proves a fork, even if neither side ever seals another block.
+        // Neither side may ever seal another block.
         if hasOtherBranch(peer.number), !forks.explains(hello.headHash, at: hello.head) {
-            send(.getCertificate(hello.head), to: [peer.number])
+            searchForFork(through: hello.head, at: peer.number)
         }
         requestBlocks()
     }
@@ -157,7 +157,7 @@ extension Node {
         guard let peer = table[number], let hello = peer.hello, peer.head >= hello.head, isOfOurEra(peer) else {
             return false
         }
-        return ranger.seals[hello.head].map { $0.hash != hello.headHash } ?? false
+        return recentHash(at: hello.head).map { $0 != hello.headHash } ?? false
     }
 
     /// A connection was turned away because its key is connected already, or is our own.

@@ -82,7 +82,9 @@ extension Node {
 
     mutating func receive(_ blocks: [CertifiedBlock], from number: PeerNumber) {
         compare(blocks, from: number)
-        sync.endRequest(answeredBy: number, isEmpty: blocks.isEmpty)
+        let isOffBranch: Bool = skipsRequestedBlock(blocks, from: number)
+        if isOffBranch { searchForFork(through: tail.height, at: number) }
+        sync.endRequest(answeredBy: number, isUseless: blocks.isEmpty || isOffBranch)
         // It may have lost the connection by now, for what it sent.
         guard table[number] != nil else { return requestBlocks() }
         if isFrozen { follow(blocks, from: number) } else { enqueue(blocks, from: number) }

@@ -96,10 +96,10 @@ struct SyncState: Sendable {
     }
 
     /// Blocks from a peer that was not asked leave the request open.
-    mutating func endRequest(answeredBy peer: PeerNumber, isEmpty: Bool) {
+    mutating func endRequest(answeredBy peer: PeerNumber, isUseless: Bool) {
         guard request?.peer == peer else { return }
         request = nil
-        if isEmpty { avoid(peer) }
+        if isUseless { avoid(peer) }
     }
 
     mutating func cancelRequest(to peer: PeerNumber) {

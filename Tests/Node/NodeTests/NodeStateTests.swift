@@ -179,7 +179,7 @@ import Validation
     @Test func `a peer that does not answer is avoided until all have failed`() {
         var sync = SyncState()
         sync.beginRequest(to: 1, from: 1, at: .zero)
-        sync.endRequest(answeredBy: 2, isEmpty: true)
+        sync.endRequest(answeredBy: 2, isUseless: true)
         #expect(sync.isFetching)
         sync.expireRequest(at: SyncState.patience)
         sync.retryIfAllFailed(among: [1, 2])
