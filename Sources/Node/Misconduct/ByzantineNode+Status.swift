@@ -10,6 +10,7 @@ extension ByzantineNode {
     package func status(skew: Duration) -> WatchReport {
         var report: WatchReport = .init(
             headHeight: node.tail.height, stopped: node.standstill?.1, haltedBecause: node.halted)
+        report.servedHeight = node.servedHeight
         (report.address, report.eras) = (node.address, node.eras)
         (report.era, report.eraID) = (node.eras.latest?.era ?? 0, node.eras.identity.genesis)
         (report.keptHeight, report.clock.rolledBackAt) = (

@@ -29,11 +29,16 @@ extension Node {
         guard own.eraID == target.eraID else { return .behind("it has not followed rollback \(target.era)") }
         // A node that has stopped at a proven fault is as far as it should be.
         guard !isFrozen else { return .reached }
-        guard own.height >= target.height else { return .behind("it has block \(own.height) of \(target.height)") }
+        guard servedHeight >= target.height else { return .behind("it has block \(servedHeight) of \(target.height)") }
         guard target.overrides.allSatisfy({ overrides.has($0, pendingAt: target.overridesHeight) }) else {
             return .behind("it lacks a pending cheat code")
         }
         return request.awaitsReplay && isReplayDue ? .behind("it is including the kept transactions") : .reached
+    }
+
+    /// The block that the host must serve to clients before it reports that the request's target is reached.
+    package func heightToServe(for request: PositionRequest) -> Height {
+        min(servedHeight, request.target(on: genesis.rules.chainID)?.height ?? 0)
     }
 
     /// - Parameter cut: The nodes from which the host's injected faults separate this one.

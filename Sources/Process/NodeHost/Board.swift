@@ -26,8 +26,8 @@ final class Board: Sendable {
         var faults: FaultList
         var penalisedPeers = 0
         var notices: NoticeList = .init()
-        /// The last block below a fork; nil where there is none.
-        var trusted: Height?
+        /// `Node.servedLimit` after the latest event.
+        var limit: ServedLimit?
         /// The overrides that no block up to `head` has applied, in ascending order of id.
         var overrides: [Override] = []
         /// What they do to the state.
@@ -37,6 +37,10 @@ final class Board: Sendable {
         var lastWithTransactions: Height = 0
         /// The ids of the overrides in blocks that are being written.
         var applying: [(height: Height, ids: Set<UInt64>)] = []
+
+        func servedHeight(head: Height) -> Height {
+            limit?.servedHeight(head: head, in: chain.eras.identity.genesis) ?? head
+        }
     }
 
     private let state: Mutex<State>
@@ -46,7 +50,13 @@ final class Board: Sendable {
     }
 
     /// The newest block that can be read from disk and that this node vouches for: of two sealed blocks it shows neither.
-    var head: Height { state.withLock { min($0.head, $0.trusted ?? .max) } }
+    var head: Height { state.withLock { $0.servedHeight(head: $0.head) } }
+
+    /// What `head` is once the blocks up to `sealed` are on disk.
+    func head(onceStored sealed: Height) -> Height { state.withLock { $0.servedHeight(head: sealed) } }
+
+    /// The host calls this after every event, and nothing else changes the limit.
+    func publish(_ limit: ServedLimit?) { state.withLock { $0.limit = limit } }
 
     func moved(to head: Height) {
         let (isNew, changesState) = state.withLock { state in
@@ -121,7 +131,8 @@ final class Board: Sendable {
     /// The chain goes on from `head`, by the latest of these decisions.
     func rolledBack(to head: Height, by eras: Eras) {
         state.withLock { state in
-            (state.chain.eras, state.head, state.trusted) = (eras, head, nil)
+            state.chain.eras = eras
+            state.head = head
             state.rollbacks.add(to: head)
             state.lastWithTransactions = 0
             (state.overrides, state.applying, state.overrideVersion) = ([], [], state.overrideVersion + 1)
@@ -145,11 +156,7 @@ final class Board: Sendable {
 
     func add(_ note: Note, noticing sign: FaultSign?) {
         if let sign { state.withLock { $0.notices.add(sign, at: WallClock.milliseconds) } }
-        switch note {
-        case .peerPenalised: state.withLock { $0.penalisedPeers += 1 }
-        case .stopped(let height, let stop) where stop.cause == .fork: state.withLock { $0.trusted = height }
-        default: break
-        }
+        if case .peerPenalised = note { state.withLock { $0.penalisedPeers += 1 } }
     }
 
     func add(_ record: FaultRecord) {

@@ -33,7 +33,11 @@ extension Host {
         }
         if !hasEnded { handle(.foundBehind) }
         var report: PositionReport = currentReport(on: request)
+        let needed: Height = node.heightToServe(for: request)
         if board.head < node.tail.height, !hasStopped, !node.isRollingBack { await writeSealed() }
+        if report.progress == .reached, case let served = board.head, served < needed {
+            report.progress = .behind("it serves block \(served) of \(needed)")
+        }
         if let trouble = patience.trouble { report.progress = .blocked(trouble) }
         return report
     }

@@ -91,8 +91,9 @@ extension Host {
                 continue
             }
             let response: PositionMessage = .init(id: entry.id, report: currentReport(on: entry.request))
+            let needed: Height = node.heightToServe(for: entry.request)
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
-                $0.send(response, to: peer)
+                if $0.board.head >= needed { $0.send(response, to: peer) }
             }
             if board.head < node.tail.height { onceStored(respond) } else { respond(self) }
         }

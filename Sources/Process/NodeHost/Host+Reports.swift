@@ -49,7 +49,7 @@ extension Host {
 
     var rangerReport: RangerReport {
         var report: RangerReport = RangerReport(
-            validatedHeight: min(node.standstill?.lastGood ?? node.tail.height, (firstInvalidHeight ?? .max) - 1),
+            validatedHeight: min(node.servedHeight, (firstInvalidHeight ?? .max) - 1),
             followedHeight: node.followedHead,
             faultCount: board.faults.total,
             rejectedReports: Int(clamping: node.ranger.desk.refusedCount), penalisedPeers: board.penalisedPeers)
@@ -61,6 +61,7 @@ extension Host {
     var watchReport: WatchReport {
         var report: WatchReport = byzantine.status(skew: clockSkew)
         report.condition.haltedBecause = node.halted ?? patience.trouble
+        report.servedHeight = board.head(onceStored: report.servedHeight)
         (report.genesisHash, report.refusals) = (board.chain.genesis.hash, peerRefusals.all)
         (report.ignoredFault, report.wallClockMilliseconds) = (
             ignoredFault.map { StopReport($0, head: node.tail.height) }, wallClockMilliseconds

@@ -114,6 +114,7 @@ actor Host {
         self.patience = patience
         self.board = board
         self.log = log
+        board.publish(node.servedLimit)
     }
 
     /// Begins: `network` is listening.
@@ -202,6 +203,7 @@ actor Host {
     // MARK: Actions
 
     private func perform(_ actions: [Action]) {
+        board.publish(node.servedLimit)
         if byzantine.injectionRevision != injections.revision { storeInjections() }
         for action in actions { perform(action) }
     }

@@ -80,7 +80,7 @@ struct HostService: NodeService {
             node.pool.version == known
                 ? nil
                 : (
-                    node.standstill?.lastGood ?? node.tail.height, node.pool, node.nextBaseFee,
+                    node.servedHeight, node.pool, node.nextBaseFee,
                     node.nextBlock.timestampMilliseconds,
                     self.pendingBeneficiary(of: node)
                 )

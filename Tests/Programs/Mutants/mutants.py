@@ -35,7 +35,7 @@ let plantedBug: Int = unsafe getenv("{VARIABLE}").flatMap {{ unsafe Int(String(c
 SIMULATED = {
     "seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"],
     "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"], "shards": ["--shards"],
-    "diagnosis": ["--feature", "diagnosis"], "verdicts": ["--feature", "verdicts"],
+    "diagnosis": ["--feature", "diagnosis"], "verdicts": ["--feature", "verdicts"], "colluders": ["--feature", "colluders"],
 }
 # Nothing that ends takes so long.
 PATIENCE = 1_200

@@ -80,6 +80,9 @@ struct DiagnosisTests {
         ({ $0.lose([3], .lost) }, .degraded, ["validator.down cn4: remove cn4"]),
         ({ $0.edit([4]) { $0.condition.haltedBecause = "disk full" } }, .degraded, ["node.halted rn1: restart rn1"]),
         ({ $0.edit([4]) { $0.condition.haltedBecause = "waiting: locked" } }, .degraded, ["node.halted rn1"]),
+        ({ $0.edit([0]) { $0.servedHeight = 11 } }, .degraded, ["node.halted cn1: restart cn1"]),
+        ({ $0.edit([4]) { $0.servedHeight = 11 } }, .degraded, ["node.halted rn1: restart rn1"]),
+        ({ $0.edit { $0.servedHeight = 12 } }, .healthy, []),
         ({ $0.edit([0]) { $0.silentThrough = 20 } }, .degraded, ["validator.notVoting cn1"]),
         (
             {

@@ -115,6 +115,32 @@ import Validation
         }
     }
 
+    /// A node that resumes after a pause reads the proof and the recovery record at once. It verifies the proof while its
+    /// disk rolls back, so it halts in an era that the disk has already left.
+    @Test(arguments: [true, false]) func `a halt at a fork limits what a node serves only in its own era`(
+        isProofLate: Bool
+    ) throws {
+        var first = witness(Loner.council)
+        first.hear(.blocks([certified(twin, by: [1, 2, 3])]), from: 3)
+        let proof = try #require(first.recorded.last { $0.fault.kind == .fork })
+        var node = witness(0)
+        #expect(node.node.servedHeight == 1 && node.node.servedLimit == nil)
+
+        let record = node.node.eras.next(
+            from: 1, block.hash, Loner.genesis.council, decidedAt: 1, keepsTransactions: true, commonHeight: 0)
+        let events: [Event] = [
+            .verified(proof.proof, from: PeerNumber(3), .proven(proof.fault)), .decided(Decision(record, seals: [])),
+        ]
+        for event in isProofLate ? events.reversed() : events { node.handle(event) }
+        let limit = try #require(node.node.servedLimit)
+        #expect(node.node.servedHeight == 0)
+        #expect(limit.servedHeight(head: 5, in: node.node.eras.identity.genesis) == 0)
+        #expect(limit.servedHeight(head: 5, in: record.identity(of: Loner.genesis.identity).genesis) == 5)
+
+        node.handle(.rolledBack(node.node.tail, node.node.councils.inEra(of: record)))
+        #expect(node.node.servedHeight == 1 && node.node.servedLimit == nil)
+    }
+
     /// Votes that contradict each other may have gone to different nodes.
     @Test func `what a validator says is passed on to rangers that may not hear it, once`() {
         var listener = Loner(0)

@@ -55,7 +55,7 @@ extension Diagnosis {
         case (.peersOnly, _): return nil
         case (.answered, _):
             if let expected = hasOtherGenesis(node) { return (.otherGenesis(expected: expected), .resync(name)) }
-            if let reason = node.status?.haltedBecause {
+            if let reason = node.status?.localFailure {
                 return (.failed(reason), reason.hasPrefix(NodeCondition.waitingPrefix) ? nil : .restart(name))
             }
             return isCurrent(name) && node.status?.stopped == nil && node.status?.silentThrough != nil

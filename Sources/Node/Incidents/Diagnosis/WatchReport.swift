@@ -42,6 +42,8 @@ public struct WatchReport: Sendable {
     package var wallClockMilliseconds: UInt64?
     /// The chain's recovery records, if it can have any. Only the node itself has them; they are not in the document.
     package var eras: Eras?
+    /// Nil if the node has not said what it serves.
+    private var reportedServedHeight: Height?
 
     package init(headHeight: Height = 0, stopped: Standstill? = nil, haltedBecause: String? = nil) {
         (self.headHeight, activeHeight, condition.haltedBecause) = (headHeight, headHeight, haltedBecause)
@@ -51,7 +53,16 @@ public struct WatchReport: Sendable {
     package var stopped: StopReport? { condition.stopped }
     package var haltedBecause: String? { condition.haltedBecause }
     /// The latest block that the node serves. After a fork, it has later ones.
-    package var servedHeight: Height { stopped?.lastGoodHeight ?? headHeight }
+    package var servedHeight: Height {
+        get { reportedServedHeight ?? stopped?.lastGoodHeight ?? headHeight }
+        set { reportedServedHeight = newValue }
+    }
+
+    /// Why clients cannot use this node, although the chain is not at fault.
+    package var localFailure: String? {
+        guard haltedBecause == nil, servedHeight < stopped?.lastGoodHeight ?? headHeight else { return haltedBecause }
+        return "it serves block \(servedHeight), although its head is block \(headHeight)"
+    }
 
     var position: Position { Position(chainID: 0, era: era, eraID: eraID, height: headHeight) }
 

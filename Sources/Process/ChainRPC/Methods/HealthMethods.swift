@@ -74,7 +74,8 @@ extension RPCContext {
     func observe(_ watch: WatchReport) async -> NodeObservation {
         var observation = NodeObservation(chainID: profile.chainID)
         observation.fault = watch.stopped.map { ($0.lastGoodHeight, $0.reason) }
-        (observation.halt, observation.hasLostVotes) = (watch.haltedBecause, watch.silentThrough != nil)
+        observation.halt = watch.localFailure
+        observation.hasLostVotes = watch.silentThrough != nil
         (observation.unavailableBlobs, observation.isFetchingBlobs) = (watch.unavailableBlobs, watch.isFetchingBlobs)
         observation.sync = await node.syncing().map {
             SyncProgress(at: $0.currentHeight, of: $0.highestHeight, timeLeft: $0.timeLeft)

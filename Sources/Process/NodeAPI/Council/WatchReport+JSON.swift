@@ -11,6 +11,9 @@ extension WatchReport: JSONDocument {
         fields.defaulted("eraId", \.eraID, .hash)
         fields.optional("keptHeight", \.keptHeight, .quantity, "The last block that this rollback has kept.")
         fields.required("headHeight", \.headHeight, .quantity)
+        fields.computed(
+            "servedHeight", .quantity, "The latest block that clients get. It is below the head after a fork.",
+            get: { $0.servedHeight }, set: { $0.servedHeight = $1 })
         fields.defaulted("headHash", \.headHash, .hash)
         fields.defaulted("headTime", \.headTime, .quantity)
         fields.nullable(
