@@ -21,22 +21,25 @@ extension LabRun {
     /// A chain with the launcher's rules. Nil if the plain chain of the simulator serves, which runs faster.
     ///
     /// - Parameter names: By machine, the names of the validators.
-    static func origin(of scenario: Scenario, names: [String]) throws(LabRefusal) -> SimulatedNetwork.Origin? {
+    static func origin(of scenario: Scenario, names: [String], hasOverrides: Bool = false) throws(LabRefusal)
+        -> SimulatedNetwork.Origin?
+    {
         let needsBlobs: Bool = scenario.steps.contains { step in
             guard case .inject(let fault, _, _) = step.disruption else { return false }
             return FaultKind(rawValue: fault)?.needsBlobs == true
         }
         guard
-            needsBlobs || scenario.hasCensorship || scenario.settings?.concernsChain == true
+            needsBlobs || hasOverrides || scenario.hasCensorship || scenario.settings?.concernsChain == true
                 || scenario.steps.contains(where: { $0.disruption.motion != nil })
         else {
             return nil
         }
         let settings: NetworkSettings = scenario.settings ?? .init(manifest: [])
         var rules: ChainRules = SimulatedNetwork.treeRules(
-            chainID: SimulatedNetwork.chainID, root: nil, features: [.klaytnTransactions])
+            chainID: SimulatedNetwork.chainID, root: nil,
+            features: [.klaytnTransactions] + (hasOverrides ? [.cheatCodes] : []))
         // As on processes, rangers then get copies of pending transactions.
-        rules.isForDevelopment = scenario.hasCensorship
+        rules.isForDevelopment = hasOverrides || scenario.hasCensorship
         rules.committeeSizeMax = settings.committeeSizeMax ?? rules.committeeSizeMax
         rules.blockReward = settings.blockReward ?? rules.blockReward
         rules.rewardSplit = settings.rewardSplit ?? rules.rewardSplit

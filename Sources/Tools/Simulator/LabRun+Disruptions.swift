@@ -58,7 +58,7 @@ extension LabRun {
         case .snapshot: act.head = head
         case .rewind(let height):
             guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
-            if let refusal = rollBack(to: height, by: indices[0], act.step) { return refusal }
+            if let refusal = rollBack(RollbackOrder(height: height, machine: indices[0]), act.step) { return refusal }
         case .vote(let motion):
             if let refusal = vote(for: motion) { return refusal }
             act.at = seen.now
@@ -115,61 +115,6 @@ extension LabRun {
     private func original(of machine: Int) -> String { seen.name(of: world.machines[machine].address) ?? "" }
 
     private var processes: [String] { names + partition.twins }
-
-    // MARK: Rollbacks
-
-    private mutating func recover(keepingValidators: Bool, preferring preferred: String?, _ step: Int) -> String? {
-        // Nodes halt a moment after the fault has become visible, and `recover` waits for their proofs too.
-        let deadline: Duration = time + World.proofPatience
-        while time < deadline,
-            !running.contains(where: { world.machines[$0].node?.standstill != nil }) || diagnosis.isProvingFork
-        {
-            advance()
-            observe()
-        }
-        guard let (stop, witness) = diagnosis.stop else { return "no node has halted because of a fault" }
-        let guide: Int = index(of: preferred ?? witness.name)
-        let head: Height = world.machines[guide].disk.store.tail.height
-        guard preferred == nil || stop.cause == .fork && head >= stop.height else {
-            return "\(world.name(guide)) has no branch of a proven fork"
-        }
-        return rollBack(
-            to: preferred == nil ? stop.lastGoodHeight : head, by: guide,
-            without: keepingValidators ? [] : stop.signers,
-            keepsTransactions: true, commonHeight: preferred == nil ? nil : stop.lastGoodHeight, step)
-    }
-
-    /// Runs the network until every node has the first new block.
-    mutating func rollBack(
-        to height: Height, by index: Int, without guilty: [Address] = [], keepsTransactions: Bool = false,
-        commonHeight: Height? = nil, _ step: Int
-    ) -> String? {
-        let head = world.machines[index].disk.store.tail.height
-        guard height <= head else { return "there is no block \(height)" }
-        guard
-            let decision = world.decision(
-                at: index, back: head - height, by: World.decider, without: guilty,
-                keepsTransactions: keepsTransactions,
-                commonHeight: commonHeight
-            )
-        else { return "the node has halted, or no validator would be left in the council" }
-        world.plan(.decided(decision), for: index, at: world.now)
-        func hasResumed(_ disk: SimulatedMachine.Disk) -> Bool {
-            disk.eras.latest == decision.recovery && disk.store.tail.height > height
-        }
-        while !indices.allSatisfy({ hasResumed(world.machines[$0].disk) }) {
-            guard seen.now <= scenario.patience else { return "the nodes do not agree on block \(height + 1)" }
-            advance()
-        }
-        if !keepsTransactions { world.resumeTransfers(at: index) }
-        seen.tellRollback(to: height, common: commonHeight, byStep: step)
-        for place in progress.indices {
-            progress[place].blocks = min(
-                progress[place].blocks, world.machines[indices[place]].chain.count(through: height))
-            (progress[place].faults, world.hasNews[indices[place]]) = (0, true)
-        }
-        return nil
-    }
 
     // MARK: Faults inside nodes
 

@@ -111,7 +111,11 @@ struct LabRun {
     /// - Parameters:
     ///   - strictPools: The validators whose pools refuse a tip of 1 gwei.
     ///   - doubles: The nodes that have a second machine with their key, which is off at first.
-    init(_ scenario: Scenario, strictPools: [String] = [], doubles: [String] = []) throws(LabRefusal) {
+    ///   - hasOverrides: Whether the chain accepts cheat codes.
+    init(
+        _ scenario: Scenario, strictPools: [String] = [], doubles: [String] = [], pool: PoolLimits = PoolLimits(),
+        hasOverrides: Bool = false
+    ) throws(LabRefusal) {
         try Self.check(scenario)
         (self.scenario, names) = (scenario, scenario.nodeNames)
         var setting = SimulatedScenario(seed: Seed(scenario.seed))
@@ -123,13 +127,15 @@ struct LabRun {
         // The launcher numbers validators by address, and turns follow that order.
         let addresses: [Address] = (0..<setting.council).map { SimulatedNetwork.nodeKey($0).address }
         setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
+        setting.pool = pool
         setting.strictPools = strictPools.compactMap(setting.councilNames.firstIndex)
         let doubles: [String] = (doubles + scenario.steps.flatMap(\.disruption.colluders)).distinct
         setting.accidents = doubles.compactMap((setting.councilNames + scenario.rangerNames).firstIndex).map {
             Accident(.doubled(machine: $0), at: setting.safetyPhase * 2)
         }
-        var world =
-            try Self.origin(of: scenario, names: setting.councilNames).map { World(setting, on: $0) } ?? World(setting)
+        var world: World =
+            try Self.origin(of: scenario, names: setting.councilNames, hasOverrides: hasOverrides)
+            .map { World(setting, on: $0) } ?? World(setting)
         world.keepsProofs = true
         world.place(in: scenario.settings?.geography ?? Geography())
         let machines = world.machines

@@ -1,6 +1,7 @@
 public import Chain
 import FaultCatalog
 public import Misconduct
+import Node
 public import Primitives
 
 /// Everything about a run that its seed does not decide on the way: who takes part, how bad the network is, who lies.
@@ -34,6 +35,7 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var transferTime = Duration.zero
     /// Whether every second transfer has blobs.
     var sendsBlobs: Bool = false
+    var pool: PoolLimits = .init()
     /// The machines whose pools refuse the tip of the usual transfers.
     var strictPools: [Int] = []
     /// How long a machine takes to verify a blob.

@@ -159,7 +159,7 @@ public struct World: Sendable {
         let key = SimulatedNetwork.nodeKey(index)
         let skew = generator.pick(0...2 * scenario.clockSkew)
         let endpoint = Self.name(of: index, in: scenario)
-        var pool = PoolLimits()
+        var pool: PoolLimits = scenario.pool
         if genesis.rules.hasFixedBaseFee { pool.tipMin = 0 }
         if scenario.strictPools.contains(index) { pool.tipMin = 2_000_000_000 }
         var settings = NodeSettings(

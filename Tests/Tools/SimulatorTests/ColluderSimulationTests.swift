@@ -8,7 +8,7 @@ struct ColluderSimulationTests {
     @Test func `colluders achieve what the quorum rule predicts, and a recovery ends it`() {
         var outcomes: Set<String> = []
         for seed in (0..<21 as Range<UInt64>).filter({ $0 != 3 }) + [42] {
-            let report = Simulation.runColluders(seed: Seed(seed))
+            let report = Simulation.runColluders(seed: Seed(4 * seed))
             #expect(report.violation == nil, "\(report.plan ?? "")")
             outcomes.formUnion(report.figures.map(\.0))
         }

@@ -153,7 +153,9 @@ struct ConductSimulation {
         let own: Height = node(validators[0])?.tail.height ?? 0
         let height: Height = own - min(own, generator.pick(0...20))
         events.append("roll back to \(height)")
-        if let refusal = lab.rollBack(to: height, by: lab.indices[0], keepsTransactions: generator.chance(50), 0) {
+        let order: LabRun.RollbackOrder = .init(
+            height: height, machine: lab.indices[0], keepsTransactions: generator.chance(50))
+        if let refusal = lab.rollBack(order, 0) {
             fail(refusal)
         }
         truth.mark(height...max(height, lab.head))

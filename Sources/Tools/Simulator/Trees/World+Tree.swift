@@ -52,13 +52,18 @@ extension World {
     /// - Returns: Whether a block has applied them. Nil if no node takes them.
     @discardableResult
     package mutating func cheat(_ changes: [Override.Change]) -> (@Sendable (World) -> Bool)? {
-        guard let machine = operatorMachine, let overrides = machines[machine].node?.numbered(changes) else {
-            return nil
-        }
-        deliver(.overridden(overrides), to: machine)
+        guard let machine = operatorMachine, let overrides = submit(changes, to: machine) else { return nil }
         return {
             $0.oracle.sealedBlocks.contains { $0.block.extension.cheats.overrides.contains(where: overrides.contains) }
         }
+    }
+
+    /// Calls cheat codes at one machine. Nil if its node does not take them.
+    @discardableResult
+    mutating func submit(_ changes: [Override.Change], to machine: Int) -> [Override]? {
+        guard let overrides = machines[machine].node?.numbered(changes) else { return nil }
+        deliver(.overridden(overrides), to: machine)
+        return overrides
     }
 
     /// Orders a fault. Only `offenders` get the order, so nobody else can become guilty if the council changes first.

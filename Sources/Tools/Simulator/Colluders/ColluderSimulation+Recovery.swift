@@ -1,0 +1,100 @@
+import Chain
+import Incidents
+import Node
+import Primitives
+import Ranger
+
+// The operator waits for the proof and recovers, whichever nodes are absent at that moment.
+extension ColluderSimulation {
+    /// Whether some node still has discarded transactions to decide.
+    var isReplaying: Bool { lab.indices.contains { lab.world.machines[$0].node?.replay.isEmpty == false } }
+
+    /// What `heal` and `recover` wait for. `--prefer` also needs its node to have halted at the fork.
+    private var isProven: Bool {
+        let diagnosis: Diagnosis = lab.diagnosis
+        guard diagnosis.stop?.report.fault != nil, !diagnosis.isProvingFork else { return false }
+        return plan.preferred.map { name in diagnosis.current.contains { $0.name == name && $0.status?.stopped != nil }
+        }
+            ?? true
+    }
+
+    mutating func recover() {
+        guard pass(until: \.isProven), let stop = lab.diagnosis.stop?.report else {
+            return fail("the fault was not proven: \(lab.diagnosis.text)")
+        }
+        if let fork = lab.world.oracle.fork, fork.height != stop.height {
+            fail("the fork at height \(fork.height) was proven at \(stop.height)")
+        }
+        // The oracle reports every conviction of an honest validator.
+        if stop.signers.count < plan.needed { fail("only \(stop.signers.count) of \(plan.needed) are convicted") }
+        guard let record = applyRecovery() else { return }
+        count(plan.preferred == nil ? "plain recovery" : "recovery of one branch")
+        lab.world.agenda.plan(.restart(machine: lab.index(of: ColluderPlan.latecomer)), at: lab.world.now + .seconds(2))
+        begin(.recovery)
+        pass(atMost: .milliseconds(100))
+        begin(.replay)
+        let kept: RecoveryRecord =
+            rollBackAgain(after: record).flatMap { $0.height < record.height ? $0 : nil } ?? record
+        endOutages()
+        let hasSettled: Bool = pass { run in
+            let world: World = run.lab.world
+            return !run.isReplaying
+                && run.lab.indices.allSatisfy { index in
+                    world.machines[index].node?.eras == world.oracle.eras
+                        && world.machines[index].chain.lastHeight >= world.oracle.eras.latest?.height ?? 0
+                }
+        }
+        guard hasSettled else { return fail("the recovery has not ended on every node: \(lab.diagnosis.text)") }
+        let goal: Height = awaitNewBlocks(at: lab.indices)
+        if isSound { auditChains(keeping: kept, through: goal) }
+        if isSound { auditCheatCodes() }
+        if isSound { auditTransactions() }
+    }
+
+    /// Repeats the command if the node that gets the record crashes before it has stored it.
+    private mutating func applyRecovery() -> RecoveryRecord? {
+        while isSound, pass(until: \.isProven) {
+            let keepsValidators: Bool = !lab.diagnosis.canRemoveSigners
+            do {
+                let order: LabRun.RollbackOrder = try lab.recovery(
+                    keepingValidators: keepsValidators, preferring: plan.preferred)
+                if let record = try submit(order) { return record }
+            } catch {
+                fail("the recovery was refused: \(error.reason)")
+            }
+        }
+        fail("the fault is no longer proven: \(lab.diagnosis.text)")
+        return nil
+    }
+
+    /// Nil if the node has not stored the record.
+    private mutating func submit(_ order: LabRun.RollbackOrder) throws(LabRun.RollbackRefusal) -> RecoveryRecord? {
+        let decision: Decision = try lab.decision(for: order)
+        lab.world.record("\(lab.world.name(order.machine)) rolls the chain back to block \(order.height)")
+        lab.world.deliver(.decided(decision), to: order.machine)
+        return lab.world.machines[order.machine].disk.eras.latest == decision.recovery ? decision.recovery : nil
+    }
+
+    /// `rollback --keep-transactions` through a node that has followed the recovery.
+    private mutating func rollBackAgain(after record: RecoveryRecord) -> RecoveryRecord? {
+        guard let (blocks, delay) = plan.events.lateRollback else { return nil }
+        pass(atMost: delay)
+        let followers: [SimulatedMachine] = lab.running.map { lab.world.machines[$0] }.filter {
+            $0.node?.eras.latest == record && $0.node?.isRollingBack == false && $0.chain.lastHeight >= record.height
+        }
+        guard let leader = followers.max(by: { $0.chain.lastHeight < $1.chain.lastHeight }) else { return nil }
+        let height: Height = leader.chain.dropLast(blocks).last?.block.lastHeight ?? 0
+        let wasReplaying: Bool = isReplaying
+        do {
+            guard let next = try submit(.init(height: height, machine: leader.index, keepsTransactions: true)) else {
+                return nil
+            }
+            count("rollback \(wasReplaying ? "during the replay" : "after the recovery")")
+            if height < record.height { count("rollback below the recovery") }
+            return next
+        } catch {
+            fail("the rollback was refused: \(error.reason)")
+            return nil
+        }
+    }
+}
