@@ -20,7 +20,7 @@ extension Node {
     /// `changes` with their ids, for `Event.overridden`. Nil if too many overrides are pending.
     public func numbered(_ changes: [Override.Change]) -> [Override]? {
         let numbered = overrides.numbered(changes, by: address, at: time.unixMilliseconds)
-        return overrides.hasRoom(for: numbered) ? numbered : nil
+        return overrides.hasRoom(for: numbered, among: nodeCount) ? numbered : nil
     }
 
     /// How long a node that lacks these ids would still give lower ones. It is at most the time that they span, because
@@ -56,6 +56,9 @@ extension Node {
         takesPart && consensus.height == tail.height + 1 && consensus.isUnderWay ? consensus.height : tail.height
     }
 
+    /// This node and the others that it is, or was set up to be, connected to.
+    private var nodeCount: Int { 1 + max(settings.bootstrap.count, table.peers.count) }
+
     private var overridePeers: [Peer] { table.peers.filter { $0.hello != nil && isOfOurEra($0) } }
 
     /// The overrides of the next block, if it is built now.
@@ -88,6 +91,8 @@ extension Node {
         }
         // A forgotten block may have applied them. The peer sends the rest again when it has caught up.
         guard batch.head >= overrides.knownSince else { return }
+        // Without a confirmation, the peer repeats the batch until a block has made room.
+        guard batch.overrides.isEmpty || overrides.hasRoomForMerge(among: nodeCount) else { return }
         if !hasOtherBranch(number), take(overrides: batch.overrides) {
             for peer in overridePeers where peer.number != number && !batch.informed.contains(peer.address) {
                 sendOverrides(to: peer.number)

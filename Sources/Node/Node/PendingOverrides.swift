@@ -4,7 +4,7 @@ import Validation
 
 /// The overrides that wait for a block, and those that recent blocks have applied, so that each is applied once.
 struct PendingOverrides: Sendable {
-    /// The total `Override.weight` of the pending ones.
+    /// The total `Override.weight` of the pending ones up to which a node takes more from its clients.
     static let weightMax: Int = 16 << 20
     /// Applied overrides that are remembered. Beyond that, the older half is forgotten.
     static let appliedMax: Int = 4 * BlockCheats.overridesMax
@@ -35,7 +35,14 @@ struct PendingOverrides: Sendable {
 
     init(head: Height) { knownSince = head }
 
-    func hasRoom(for overrides: [Override]) -> Bool { overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax }
+    /// Whether a client may add these. A request to mine must get in even after a merge, because only a block makes room.
+    func hasRoom(for overrides: [Override], among nodes: Int) -> Bool {
+        overrides.contains(where: \.isMining)
+            ? hasRoomForMerge(among: nodes) : overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax
+    }
+
+    /// Whether a peer may add a batch. During a partition, the clients of every node can have filled it separately.
+    func hasRoomForMerge(among nodes: Int) -> Bool { weight < (nodes + 1) * Self.weightMax }
 
     func isPending(_ id: UInt64) -> Bool { ids.contains(id) }
 
@@ -74,7 +81,6 @@ struct PendingOverrides: Sendable {
     mutating func add(_ overrides: [Override]) -> [Override] {
         var (added, isOrdered) = ([Override](), true)
         for entry in overrides where !isPending(entry.id) && applied[entry.id] == nil {
-            guard weight + entry.weight <= Self.weightMax else { break }
             if let last = all.last, last.id > entry.id { isOrdered = false }
             serial += 1
             highestID = max(highestID, entry.id)

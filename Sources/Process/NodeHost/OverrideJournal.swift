@@ -68,8 +68,10 @@ extension TransactionJournal {
     static func openOverrides(
         in directory: String, era: Hash32, besides store: ChainStore
     ) throws -> (file: TransactionJournal, pending: [Override]) {
+        // The node limits the pending overrides, and the file must hold them all.
         let opening = try open(
-            path: "\(directory)/\(NodeConfiguration.overridesFile)", recordBytesMax: 2 * Override.codeBytesMax)
+            path: "\(directory)/\(NodeConfiguration.overridesFile)", fileBytesMax: .max,
+            recordBytesMax: 2 * Override.codeBytesMax)
         let records = try opening.envelopes.map { try OverrideJournal.Record(rlp: $0) }.filter { $0.era == era }
         var (applied, height) = (Set<UInt64>(), (records.map(\.head).min() ?? store.head.height) + 1)
         let ids = Set(records.map(\.entry.id))

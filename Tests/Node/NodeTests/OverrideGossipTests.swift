@@ -61,6 +61,20 @@ import Validation
         #expect(node.peers(expectedToConfirm: node.overrideSerial, at: .zero).count == 2)
     }
 
+    @Test mutating func `a peer's overrides are taken beyond the limit for clients, or else not confirmed`() {
+        let code = Override.Change.code(Address(lastBytesOf: keccak256([1])), Bytes(repeating: 0, count: 16_256))
+        let (size, share) = (OverrideBatch.weightMax >> 14, PendingOverrides.weightMax >> 14)
+        var confirmed = 0
+        while confirmed < 5 * share, confirms(hear((1...size).map { Override(id: UInt64(confirmed + $0), code) })) {
+            confirmed += size
+            if confirmed == 3 * share {
+                #expect(node.numbered([.nonce(.zero, 1)]) == nil)
+                #expect(node.numbered([.mine(step: nil, run: 0)]) != nil)
+            }
+        }
+        #expect(confirmed == 4 * share && node.pendingOverrides.count == confirmed)
+    }
+
     @Test func `a batch has the pending overrides after a serial in their order of arrival`() {
         var pending = PendingOverrides(head: 0)
         let arrived = [9, 5, 7, 3].map { Override(id: $0, .baseFee(1)) }
