@@ -49,10 +49,11 @@ public struct Links: Sendable {
         }
         let colluders: [NodeRecord] = try partition.colluders.map(network.record.node)
         let side: [NodeRecord] = processes.filter { partition.sides[1].contains($0.name) }
-        try await launched.requireRoomForTwins(of: colluders)
-        let program: String = if let executable { executable } else { try ThisProgram.path() }
         let lock: FolderLock = try FolderLock(launched.folder)
         defer { _ = lock }
+        try await launched.resumeCopiedNodes()
+        try await launched.requireRoomForTwins(of: colluders)
+        let program: String = if let executable { executable } else { try ThisProgram.path() }
         try await launched.removeTwins(except: duplicates.filter { !partition.twins.contains($0) })
         do throws(TestnetError) {
             try launched.prepareTwins(of: colluders, dialing: side)

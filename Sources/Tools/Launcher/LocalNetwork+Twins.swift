@@ -100,17 +100,35 @@ extension LocalNetwork {
             try dataDirectory(of: node), folder.directory(of: Partition.twinName(of: node.name)) + "/data"
         )
         let isRunning: Bool = process(node).state == .running
-        if isRunning { try await setPaused(true, node) }
+        if isRunning {
+            try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: copyingMarker(of: node)) }
+            try await setPaused(true, node)
+        }
         let copied: Result<Void, any Error> = Result {
             for file in NetworkFolder.chainData.found(in: source)
             where file.contents == nil && !file.name.hasSuffix(".lock") && !file.name.hasSuffix("-shm") {
                 try FileManager.default.copyItem(atPath: file.path, toPath: "\(target)/\(file.name)")
             }
         }
-        if isRunning { try await setPaused(false, node) }
+        try await resumeAfterCopy(node)
         if case .failure(let error) = copied {
             throw .operation("cannot copy the chain of \(node.name)", reason: error.readableDescription)
         }
+    }
+
+    private func copyingMarker(of node: NodeRecord) -> String {
+        "\(folder.directory(of: Partition.twinName(of: node.name)))/\(NetworkFolder.copyingMarker)"
+    }
+
+    private func resumeAfterCopy(_ node: NodeRecord) async throws(TestnetError) {
+        guard System.exists(copyingMarker(of: node)) else { return }
+        if process(node).state != .stopped { try await setPaused(false, node) }
+        System.removeFile(copyingMarker(of: node))
+    }
+
+    /// Resumes a colluder that a killed command has left paused, but none that the user has paused.
+    func resumeCopiedNodes() async throws(TestnetError) {
+        for node in record.nodes { try await resumeAfterCopy(node) }
     }
 
     /// Returns once each twin is connected to these nodes and to the other twins.
@@ -139,6 +157,7 @@ extension LocalNetwork {
 
     /// Stops the twins and deletes their files.
     func removeTwins(except kept: [String] = []) async throws(TestnetError) {
+        try await resumeCopiedNodes()
         _ = try await together(twinNames.filter { !kept.contains($0) }) { name throws(TestnetError) in
             _ = try await NodeProcess(name, in: folder).kill()
             try folder.removeFiles(of: name)

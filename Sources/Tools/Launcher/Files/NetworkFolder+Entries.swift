@@ -33,6 +33,8 @@ package struct FeatureEntries: Sendable {
 extension NetworkFolder {
     /// In the directory of a node that the record does not list: one that is being added or removed, or a twin.
     package static let unlistedMarker: String = ".unlisted"
+    /// In a twin's directory, while the launcher has paused the twin's node to copy its chain.
+    static let copyingMarker: String = ".copying"
     /// What `reset` leaves beside the files that it has kept, so that `up` accepts the directory.
     static let keptMarker: String = ".firetower-kept"
     /// While it exists, a temporary network has a chain that is not yet in the state file that it names.
@@ -81,7 +83,7 @@ extension NetworkFolder {
             ListedEntry.files("next-origin.json", "next-state.json", "next-origin.json.base-fee"),
             ListedEntry.files(
                 "starting", LocalNetwork.movedMarker, "command", NetworkRoster.fileName, "key", "config.json",
-                unlistedMarker))
+                copyingMarker, unlistedMarker))
     }
 
     /// The directories of one kind of service.
@@ -107,13 +109,15 @@ extension NetworkFolder {
         let listed: [String]? = records.lazy.compactMap { try? JSONValue(file: $0)["nodes"]?.array }.first?
             .compactMap { $0["name"]?.string }
         let entries: [ListedEntry] = Self.nodeEntries
+        // A killed command may have left only the marker's draft.
+        let marker: [ListedEntry] = ListedEntry.files(Self.unlistedMarker)
         return Self.nodePatterns.flatMap { pattern in
             ListedEntry.directory(pattern) { directory in
                 let name: String = String(directory.split(separator: "/").last ?? "")
                 let isOwn: Bool =
                     listed?.contains(name)
                     ?? ((try? JSONValue(file: "\(directory)/config.json"))?["name"]?.string == name)
-                return isOwn || System.exists("\(directory)/\(Self.unlistedMarker)") ? entries : nil
+                return isOwn || !marker.found(in: directory).isEmpty ? entries : nil
             }
         } + Self.serviceEntries
     }
