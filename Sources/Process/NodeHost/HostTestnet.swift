@@ -149,7 +149,7 @@ extension Host {
     /// - Parameter processes: The cuts for one of two processes that share a key.
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], avoiding processes: [LinkOrder], seed: UInt64) -> Int {
-        doubledKeys.update(processes.map(\.node), in: node.eras.latest?.era ?? 0)
+        noteTwins(of: processes.map(\.node))
         log.warning("network faults are injected on \(rules.count.counted("link"))")
         hasLinkFaults = !rules.isEmpty
         linkDisturbances = rules.sorted { $0.key < $1.key }.flatMap {

@@ -201,6 +201,7 @@ package struct RunningNode: Sendable {
         agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
         if settings.allowFaultInjection, let neighbours {
             agents.append(Task { [host, log] in await HostTestnet(host: host).followLinkFaults(of: neighbours, log) })
+            agents.append(Task { [host] in await host.releaseHistoryAfterTwins(in: neighbours) })
         }
         log.info(
             "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")

@@ -10,6 +10,8 @@ public struct HistoryWindow: Hashable, Sendable {
     public var oldest: Height = 0
     /// It may lie below `oldest`. Its state is then kept for rollbacks, but not served.
     public var snapshot: SnapshotHold?
+    /// The era in which twins may have forked the chain. `oldest` does not advance while there is one.
+    public var twinsEra: UInt64?
 
     /// The window of the blocks that a rollback can reach.
     public var forRollback: HistoryWindow { HistoryWindow(limit: limit, oldest: min(oldest, snapshot?.height ?? .max)) }
@@ -55,6 +57,15 @@ extension ChainStore {
         state.recent.window.snapshot = hold
     }
 
+    /// Stops pruning, because a recovery from a fork needs the state of the last common block.
+    ///
+    /// - Parameter era: In which twins run. Nil lets pruning continue.
+    public func holdHistory(forTwinsIn era: UInt64?) throws(StorageError) {
+        guard era != history.twinsEra else { return }
+        try database.transaction { () throws(StorageError) in try tables.meta.set(.twinsHold, era.map { $0 + 1 } ?? 0) }
+        state.recent.window.twinsEra = era
+    }
+
     /// Whether pruning is suspended because a child chain is registered. Relayers and exits read this chain's state at
     /// checkpoints of any age.
     public func hasChildChains() throws(StorageError) -> Bool { try ledger.hasStorage(SystemAddress.chainRegistry) }
@@ -62,9 +73,9 @@ extension ChainStore {
     /// The start of the window once `block` is the head.
     func oldestState(after block: Block) throws(StorageError) -> Height {
         let window = history
-        guard let limit = window.limit, block.lastHeight > limit, !isHistoryHeld, try !hasChildChains() else {
-            return window.oldest
-        }
+        guard let limit = window.limit, block.lastHeight > limit, !isHistoryHeld, window.twinsEra == nil,
+            try !hasChildChains()
+        else { return window.oldest }
         return max(window.oldest, block.lastHeight - limit)
     }
 }

@@ -59,7 +59,8 @@ extension ChainStore {
             hasVoteLog: try tables.meta.text(.voteLog) != nil,
             hasFollowed: try tables.reports.followedHeight() != nil,
             history: try HistoryWindow(
-                oldest: tables.meta.height(.historyStart) ?? 0, snapshot: tables.meta.snapshotHold()),
+                oldest: tables.meta.height(.historyStart) ?? 0, snapshot: tables.meta.snapshotHold(),
+                twinsEra: tables.meta.height(.twinsHold).flatMap { $0 > 0 ? $0 - 1 : nil }),
             isHistoryHeld: try tables.meta.height(.historyHeld) == 1, conversion: conversion)
         if let patience { database.patience = patience }
         return ChainStore(opened: opened)

@@ -68,6 +68,24 @@ struct PruningTests {
         #expect(store.history.snapshot == nil)
     }
 
+    @Test func `twins suspend pruning until their hold is released, also over a restart`() throws {
+        var chain = try TestChain(seed: 4)
+        var store = try tries.open(chain)
+        store.limitHistory(to: 16)
+        try grow(&chain, store, to: 40)
+        try store.holdHistory(forTwinsIn: 0)
+        store = try tries.reopen(store, chain)
+        store.limitHistory(to: 16)
+        let oldest = store.history.oldest
+        try grow(&chain, store, to: 70)
+        #expect(oldest <= 24 && store.history == HistoryWindow(limit: 16, oldest: oldest, twinsEra: 0))
+        try store.holdHistory(forTwinsIn: nil)
+        store = try tries.reopen(store, chain)
+        store.limitHistory(to: 16)
+        try grow(&chain, store, to: 71)
+        #expect(store.history == HistoryWindow(limit: 16, oldest: 55))
+    }
+
     @Test func `a sealed fault suspends pruning until the rollback, also over a restart`() throws {
         var chain = try TestChain(seed: 2)
         var eras = Eras(chain.genesis.identity)

@@ -27,6 +27,8 @@ final class MetaTable {
         case historyHeld = "history_held"
         /// `HistoryWindow.snapshot` as RLP. Absent or empty if there is none.
         case snapshotHold = "snapshot_hold"
+        /// One more than `HistoryWindow.twinsEra`. Absent or 0 if there is none.
+        case twinsHold = "twins_hold"
         /// The number of slots that `StaleSlots` has deleted. Absent until it has run.
         case staleSlots = "stale_slots"
         /// How many faults were stored by releases that never dropped one. Absent if all were.

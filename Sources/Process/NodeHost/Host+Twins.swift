@@ -1,0 +1,50 @@
+import Chain
+import ChainClient
+import Incidents
+import Logging
+import Node
+import Primitives
+import Storage
+import Waiting
+
+// A node that prunes keeps its history from the start of twins until their fork is ended or ruled out.
+extension Host {
+    private static let twinsCheckInterval: Duration = .seconds(1)
+
+    private var era: UInt64 { node.eras.latest?.era ?? 0 }
+    var hasTwins: Bool { !doubledKeys.current.isEmpty }
+
+    /// - Parameter keys: Those that run on both sides from now on.
+    func noteTwins(of keys: [Address]) {
+        let hadTwins: Bool = hasTwins
+        doubledKeys.update(keys, in: era)
+        if hadTwins || hasTwins, crew.reader.history.limit != nil { holdHistory(forTwinsIn: era) }
+    }
+
+    /// Runs until it is cancelled. Each node decides for itself, so no killed command can leave the history held.
+    func releaseHistoryAfterTwins(in network: any LaunchedNetwork) async {
+        while crew.reader.history.limit != nil, !Task.isCancelled {
+            // No event says that the last node of the network is back.
+            await pause(Self.twinsCheckInterval)
+            guard let held = crew.reader.history.twinsEra, !Task.isCancelled else { continue }
+            if hasTwins {
+                // A node that lagged may have followed an earlier rollback since.
+                if held != era { holdHistory(forTwinsIn: era) }
+            } else if node.standstill == nil {
+                let isOver: Bool = held < era ? true : await excludesFork(in: network)
+                if isOver, !hasTwins, !hasStopped { holdHistory(forTwinsIn: nil) }
+            }
+        }
+    }
+
+    private func excludesFork(in network: any LaunchedNetwork) async -> Bool {
+        do { return Diagnosis(try await network.surveyor().ask(.blocks).survey).excludesFork } catch {
+            log.warning("cannot compare the nodes' branches, so history is not pruned: \(error.readableDescription)")
+            return false
+        }
+    }
+
+    private func holdHistory(forTwinsIn era: UInt64?) {
+        ledger.update({ try $0.holdHistory(forTwinsIn: era) }, orElse: { self.post(.storageFailed($0)) })
+    }
+}
