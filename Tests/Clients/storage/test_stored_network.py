@@ -1,11 +1,11 @@
-"""Resumes networks that the latest four releases stored. The Swift suite "A stored network" has those of earlier versions."""
+"""Resumes networks that the latest five releases stored. The Swift suite "A stored network" has those of earlier versions."""
 
 import gzip
 import json
 import unittest
 
 from support.blob_transactions import Sidecar
-from support.client import block
+from support.client import Client, block
 from support.network import Network
 from support.paths import STORES
 
@@ -53,7 +53,11 @@ class Case(unittest.TestCase):
         self.assertEqual(network.json("plasma", "exit", "bob", "--all")["amount"], str(bobs_klay * 10**18))
 
     def seal_a_transaction(self):
-        sent = self.validator.pay()
+        # A network with a token has a private mnemonic, and a restored snapshot may get a new token.
+        lines = (self.network.folder / ".env").read_text(encoding="utf-8").splitlines()
+        token = dict(line.split("=", 1) for line in lines if "=" in line).get("FIRETOWER_RPC_TOKEN")
+        validator = Client(self.validator.url, token)
+        sent = validator.pay(validator("eth_accounts")[0])
         self.assertEqual(self.network.nodes["rn1"].receipt(sent)["status"], 1)
         return sent
 
@@ -74,7 +78,27 @@ class Case(unittest.TestCase):
 
 
 class LatestRelease(Case):
-    def test_blocks_faults_injections_channels_coins_and_a_snapshot_are_kept(self):
+    def test_blocks_faults_injections_two_recoveries_and_a_snapshot_are_kept(self):
+        self.resume("04c75311", answers=(150, 158), rangers=2)
+        self.assertCountEqual(self.injections(), stored(self.release, "injections.json"))
+        self.check_recovery(height=16)
+        # A second recovery has kept block 18.
+        self.assertEqual(len({self.ranger("council_decision", hex(height)) for height in (18, 19)}), 2)
+
+        # The snapshot was saved before the injections.
+        self.restore_snapshot(height=3)
+        self.assertEqual(self.injections(), [])
+        self.seal_a_transaction()
+
+
+class EarlierReleases(Case):
+    def check_blob(self):
+        [versioned_hash] = self.ranger("eth_getBlockByNumber", hex(3), True)["transactions"][0]["blobVersionedHashes"]
+        self.assertEqual([versioned_hash], BLOB.hashes)
+        for node in self.network.clients:
+            self.assertTrue(node("anvil_getBlobByHash", versioned_hash) == BLOB.blobs[0], node.url)
+
+    def test_d1baa94e_keeps_blocks_faults_injections_channels_coins_and_a_snapshot(self):
         self.resume("d1baa94e", answers=(148, 152), rangers=2)
         injections = stored(self.release, "injections.json")
         self.assertCountEqual(self.injections(), injections)
@@ -91,14 +115,6 @@ class LatestRelease(Case):
         self.restore_snapshot(height=7)
         self.assertEqual(self.injections(), [])
         self.seal_a_transaction()
-
-
-class EarlierReleases(Case):
-    def check_blob(self):
-        [versioned_hash] = self.ranger("eth_getBlockByNumber", hex(3), True)["transactions"][0]["blobVersionedHashes"]
-        self.assertEqual([versioned_hash], BLOB.hashes)
-        for node in self.network.clients:
-            self.assertTrue(node("anvil_getBlobByHash", versioned_hash) == BLOB.blobs[0], node.url)
 
     def test_c70c1216_keeps_blocks_faults_injections_a_blob_channels_coins_and_a_snapshot(self):
         self.resume("c70c1216", answers=(150, 150), rangers=2)
