@@ -9,6 +9,8 @@ package struct NetworkOperation: Sendable {
     private enum Phase: Hashable, Sendable {
         /// All nodes report where they are.
         case survey
+        /// The node with the longest chain shows whether all are on its branch.
+        case compare
         /// The coordinator's node reaches the target.
         case catchUp
         case pauseServices
@@ -42,6 +44,7 @@ package struct NetworkOperation: Sendable {
     /// The council at the head that the survey has found.
     private var council: VotingSet?
     private var isRecovery: Bool = false
+    private var comparison: BranchComparison?
     private var plan: RollbackPlan?
     private var pause: (since: Duration, renewed: Duration)?
     private var isFinished: Bool = false
@@ -59,9 +62,13 @@ package struct NetworkOperation: Sendable {
         attendance = Attendance(entries: participants.map { Attendance.Entry(participant: $0) })
         let own: [Phase] =
             switch goal {
-            case .barrier, .connectedBarrier, .cheatCode, .snapshot: [.survey, .nodes]
+            case .barrier, .connectedBarrier, .cheatCode: [.survey, .nodes]
+            case .snapshot: [.survey, .compare, .nodes]
             case .rollback:
-                [.survey, .catchUp, .pauseServices, .catchUp, .plan, .apply, .catchUp, .nodes, .replay, .nodes]
+                [
+                    .survey, .compare, .catchUp, .pauseServices, .catchUp, .plan, .apply, .catchUp, .nodes, .replay,
+                    .nodes,
+                ]
             }
         phases = own + Set(participants.compactMap(\.stage)).sorted().map { .dependents(stage: $0) }
     }
@@ -92,6 +99,7 @@ package struct NetworkOperation: Sendable {
         let scope: [Int] =
             switch phase {
             case .survey: attendance.nodes
+            case .compare: comparison.map { [$0.witness] } ?? []
             case .catchUp: [0]
             case .replay: plan?.decision.recovery.keepsTransactions == true ? [0] : []
             case .nodes: attendance.reachable
@@ -126,7 +134,8 @@ package struct NetworkOperation: Sendable {
     }
 
     private mutating func ask(_ index: Int) {
-        var request: PositionRequest = PositionRequest(phase == .survey || phase == .pauseServices ? [] : targets)
+        var request: PositionRequest = .init([.survey, .compare, .pauseServices].contains(phase) ? [] : targets)
+        if phase == .compare { request.heights = comparison?.heights ?? [] }
         request.awaitsReplay = phase == .replay
         if phase == .pauseServices { request.pause = id }
         if phase == .nodes, goal == .connectedBarrier { request.links = attendance.links(of: index) }
@@ -154,10 +163,22 @@ package struct NetworkOperation: Sendable {
         case .behind(let problem): attendance.entries[index].problem = problem
         case .blocked(let reason): attendance.entries[index].excuse = reason
         }
+        if let fork = openFork(shownBy: report) { return finish(.refused(fork.description)) }
         guard let plan, let position = report.position, position.chainID == plan.target.chainID,
             position.isInLaterEra(than: plan.target)
         else { return }
         finish(.incomplete([Absence(attendance.entries[index].participant.name, reason: Self.conflict)]))
+    }
+
+    /// Twins also hold up a recovery, because they would fork the new era.
+    private func openFork(shownBy report: PositionReport) -> OpenFork? {
+        guard goal == .snapshot || goal == .rollback, plan == nil, let facts = report.node else { return nil }
+        guard !facts.hasTwins else { return .twins }
+        guard phase == .compare, let comparison, report.position?.eraID == targets[0].eraID,
+            case let rivals = comparison.rivals(of: facts.blocks), !rivals.isEmpty
+        else { return nil }
+        let names: [String] = attendance.entries.map(\.participant.name)
+        return .branches([names[comparison.witness]], rivals.map { names[$0] })
     }
 
     /// A service may change its node between the request and its step.
@@ -234,7 +255,7 @@ package struct NetworkOperation: Sendable {
                     chainID: position.chainID, era: position.era, eraID: position.eraID, height: position.height)
                 if (phase == .pauseServices) == (position.chainID == targets[0].chainID) { raiseTarget(to: sealed) }
             }
-        case .plan, .apply: break
+        case .compare, .plan, .apply: break
         }
         return true
     }
@@ -284,6 +305,7 @@ package struct NetworkOperation: Sendable {
         let isOutdated: Bool = attendance.position(of: attendance.responding)?.isInLaterEra(than: target) == true
         if case .cheatCode = goal, isOutdated { finish(.incomplete(attendance.absent)) }
         guard goal == .snapshot || goal == .rollback, !isRecovery else { return !isFinished }
+        comparison = BranchComparison(attendance.heads(inEra: target.eraID))
         if isOutdated {
             finish(.refused("another rollback has begun behind a partition: see \(attendance.absent.text)"))
         } else if goal == .snapshot, !hasQuorum(reachable, for: nil) {

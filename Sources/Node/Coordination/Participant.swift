@@ -78,6 +78,16 @@ struct Attendance: Sendable {
         return positions.first.map { positions.reduce($0) { $0.merged(with: $1) } }
     }
 
+    /// Also of the nodes behind a partition. One that can be asked only over its link reports no hash.
+    func heads(inEra eraID: Hash32) -> [BranchComparison.Head] {
+        responding.compactMap { index in
+            guard let position = entries[index].report?.position, position.eraID == eraID,
+                let hash = entries[index].report?.node?.headHash, hash != .zero
+            else { return nil }
+            return (index, NumberedHash(hash, at: position.height))
+        }
+    }
+
     /// The endpoints of the reachable nodes to which this one may connect.
     func links(of index: Int) -> [String] {
         guard let own = entries[index].report?.node else { return [] }

@@ -45,6 +45,8 @@ package struct PositionRequest: Hashable, Sendable {
     package var links: [String] = []
     /// Whether a node must also have included the transactions that a rollback has kept.
     package var awaitsReplay: Bool = false
+    /// A node reports its blocks at these heights, as far as its chain reaches.
+    package var heights: [Height] = []
     /// Whether the request is for the agents that run in a node.
     package var isForAgents: Bool = false
     /// The operation for which a service stops following its chain, or no longer has to.
@@ -104,6 +106,10 @@ package struct NodeFacts: Hashable, Sendable {
     package var hasPendingTransactions: Bool = false
     /// It has pruned the state of earlier blocks, so it cannot roll back to them.
     package var oldestState: Height = 0
+    /// Whether the partition that is in force has twins.
+    package var hasTwins: Bool = false
+    /// Its blocks at the request's `heights`.
+    package var blocks: [NumberedHash] = []
     /// Its recent pace, while it is in a long sync.
     package var syncTimePerBlock: Duration?
     package var peers: [Address] = []
@@ -123,6 +129,17 @@ package struct NodeFacts: Hashable, Sendable {
 
     func mayConnect(to other: NodeFacts) -> Bool {
         !isCut(from: other) && !banned.contains(other.address) && !other.banned.contains(address)
+    }
+}
+
+/// The hash of the block at a height.
+package struct NumberedHash: Hashable, Sendable {
+    package var height: Height
+    package var hash: Hash32
+
+    package init(_ hash: Hash32, at height: Height) {
+        self.hash = hash
+        self.height = height
     }
 }
 

@@ -48,9 +48,22 @@ extension Node {
         facts.hasCommittedNext = takesPart && consensus.height == tail.height + 1 && consensus.prepared != nil
         (facts.peers, facts.cut, facts.banned) = (table.peers.filter { $0.hello != nil }.map(\.address), cut, banned)
         (facts.syncTimePerBlock, facts.deciders) = (syncTimePerBlock, settings.deciders.map(\.address))
+        facts.blocks = request.heights.compactMap { height in
+            hashInMemory(at: height).map { NumberedHash($0, at: height) }
+        }
         var report: PositionReport = PositionReport(progress(towards: request), at: position)
         report.node = facts
         return report
+    }
+
+    /// The request's heights whose blocks the host must add to the report from the disk.
+    package func storedHeights(in request: PositionRequest) -> [Height] {
+        request.heights.prefix(NetworkSize.peersMax).filter { $0 < tail.height && hashInMemory(at: $0) == nil }
+    }
+
+    private func hashInMemory(at height: Height) -> Hash32? {
+        guard height < tail.height else { return height == tail.height ? tail.hash : nil }
+        return ranger.seals[height + 1]?.header.parentHash ?? recentHash(at: height)
     }
 
     /// The report of a peer that can be asked only over its link, from what it has said up to the latest survey.

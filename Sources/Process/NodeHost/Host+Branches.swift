@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import ChainClient
+import Coordination
 import Crypto
 import EVM
 import EthRPC
@@ -19,6 +20,20 @@ extension Host {
         ledger.afterAppends { [crew] in
             crew.read { self.post(.headersRead(query, $0.certifiedHeaders(at: query.heights))) }
         }
+    }
+
+    /// Adds the requested blocks that are too old for the node's memory.
+    func addStoredBlocks(to report: inout PositionReport, for request: PositionRequest) async {
+        let heights: [Height] = node.storedHeights(in: request)
+        guard !heights.isEmpty else { return }
+        let hashes: [Hash32?] = await crew.result { [reader = crew.reader] in reader.hashes(at: heights) } ?? []
+        let blocks: [NumberedHash] = zip(heights, hashes).compactMap { height, hash in
+            hash.map { NumberedHash($0, at: height) }
+        }
+        guard blocks.count == heights.count, !node.isRollingBack, node.position.eraID == report.position?.eraID else {
+            return report.progress = .behind("it could not read its earlier blocks")
+        }
+        report.node?.blocks += blocks
     }
 
     /// A twin that the user has asked for is no finding.

@@ -38,6 +38,7 @@ extension Host {
         if report.progress == .reached, case let served = board.head, served < needed {
             report.progress = .behind("it serves block \(served) of \(needed)")
         }
+        await addStoredBlocks(to: &report, for: request)
         if let trouble = patience.trouble { report.progress = .blocked(trouble) }
         return report
     }
@@ -45,6 +46,7 @@ extension Host {
     func currentReport(on request: PositionRequest) -> PositionReport {
         var report: PositionReport = node.report(on: request, cut: cutLinks)
         report.node?.oldestState = crew.reader.history.forRollback.oldest
+        report.node?.hasTwins = hasTwins
         if report.progress == .behind(PositionReport.rollingBack) {
             report.progress = .behind(
                 "\(PositionReport.rollingBack), at step \(ledger.rollbackSteps.load(ordering: .relaxed))")

@@ -90,6 +90,7 @@ extension Host {
                 positionExchange.held.append(entry)
                 continue
             }
+            guard node.storedHeights(in: entry.request).isEmpty else { continue }
             let response: PositionMessage = .init(id: entry.id, report: currentReport(on: entry.request))
             let needed: Height = node.heightToServe(for: entry.request)
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in

@@ -19,6 +19,8 @@ extension Host {
         let hadTwins: Bool = hasTwins
         doubledKeys.update(keys, in: era)
         if hadTwins || hasTwins, crew.reader.history.limit != nil { holdHistory(forTwinsIn: era) }
+        // Twins hold up an automatic recovery.
+        if hadTwins, !hasTwins { recoverIfHalted() }
     }
 
     /// Runs until it is cancelled. Each node decides for itself, so no killed command can leave the history held.

@@ -133,7 +133,11 @@ actor Host {
 
     func recover(by recovery: NetworkRollbacks) {
         self.recovery = recovery
-        if node.standstill != nil { Task { await recovery.recover() } }
+        recoverIfHalted()
+    }
+
+    func recoverIfHalted() {
+        if node.standstill != nil, let recovery { Task { await recovery.recover() } }
     }
 
     /// Says nothing more.

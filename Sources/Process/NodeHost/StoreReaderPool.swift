@@ -77,6 +77,13 @@ package final class StoreReaderPool: Sendable {
         } ?? heights.map { _ in nil }
     }
 
+    /// Nil for each height that the chain lacks, and for all if it cannot be read.
+    func hashes(at heights: [Height]) -> [Hash32?] {
+        readOrReport { view throws(StorageError) in
+            try heights.map { height throws(StorageError) in try view.hash(at: height) }
+        } ?? heights.map { _ in nil }
+    }
+
     /// A quarter of a frame: the last block that is added may be a large one, of 8 MiB and its seals.
     static let servedBytesMax = 4 << 20
 

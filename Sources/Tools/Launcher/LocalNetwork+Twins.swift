@@ -1,6 +1,7 @@
 internal import Chain
 internal import ChainClient
 internal import Configuration
+internal import Coordination
 internal import Incidents
 internal import JSON
 internal import NodeAPI
@@ -50,6 +51,13 @@ extension LocalNetwork {
                 try refuse("\(node.name) is not a validator of the council")
             }
         }
+    }
+
+    /// For a snapshot or a reset of the network's files. `NetworkOperation` refuses those that the nodes carry out.
+    package func requireNoOpenFork(to action: String) async throws(TestnetError) {
+        let fork: OpenFork? =
+            twins.isEmpty ? await diagnosis().branches.map { .branches($0.sides[0], $0.sides[1]) } : .twins
+        if let fork { throw .operation("cannot \(action)", reason: fork.description) }
     }
 
     /// A child chain or a service, which acts on this chain's blocks outside of it.

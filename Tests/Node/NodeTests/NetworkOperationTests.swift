@@ -14,6 +14,10 @@ private struct OperationBench {
     var heights: [Height] = [5, 5, 5, 5, 5]
     var committed: Set<Int> = []
     var objection: String?
+    /// The nodes that know of twins.
+    var twins: Set<Int> = []
+    /// The nodes whose blocks differ from the others' above block 2.
+    var forked: Set<Int> = []
     /// The time per block of nodes that stay at their heights.
     var syncing: [Int: Duration] = [:]
     /// The heights that the service reads when it is asked to catch up, before it reads the target.
@@ -69,7 +73,11 @@ private struct OperationBench {
             }
             return report
         }
-        report.node = NodeFacts(council.members[index].address, headHash: .zero, council: VotingSet(council))
+        func hash(at height: Height) -> Hash32 { Hash32(1, forked.contains(index) && height > 2 ? 1 : 0, 0, height) }
+        report.node = NodeFacts(
+            council.members[index].address, headHash: hash(at: heights[index]), council: VotingSet(council))
+        report.node?.hasTwins = twins.contains(index)
+        report.node?.blocks = request.heights.filter { $0 <= heights[index] }.map { NumberedHash(hash(at: $0), at: $0) }
         report.node?.peers = council.members.map(\.address)
         report.node?.hasCommittedNext = committed.contains(index)
         if let pace = syncing[index] {
@@ -157,6 +165,34 @@ extension OperationResult {
         #expect(bench.run(.snapshot).confirmation?.position.height == 5)
         bench.stopped = [3]
         #expect(bench.run(.snapshot).confirmation?.position.height == 6)
+    }
+
+    @Test(arguments: [0, 3])
+    func `twins refuse snapshots and rollbacks at once, and no other operation`(node: Int) throws {
+        for goal in [OperationGoal.snapshot, .rollback] {
+            var bench = try OperationBench()
+            bench.twins = [node]
+            bench.silent = [1]
+            #expect(bench.run(goal) == .refused(OpenFork.twins.description))
+            #expect(bench.now == NetworkOperation.tickInterval && !bench.isApplied)
+        }
+        var bench = try OperationBench()
+        bench.twins = [node]
+        #expect(bench.run(.barrier).confirmation != nil && bench.run(.cheatCode(eraID: .zero)).confirmation != nil)
+    }
+
+    @Test(arguments: [OperationGoal.snapshot, .rollback], [2, 3, 5, 9] as [Height])
+    func `a node on another branch refuses them, and one that only lags or leads does not`(
+        goal: OperationGoal, head: Height
+    ) throws {
+        for forked in [[], [3]] as [Set<Int>] {
+            var bench = try OperationBench()
+            bench.heights[3] = head
+            bench.forked = forked
+            let isFork = !forked.isEmpty && head > 2
+            #expect(bench.run(goal).isRefused == isFork)
+            #expect(bench.isApplied == (goal == .rollback && !isFork))
+        }
     }
 
     @Test func `a cheat code is incomplete if a quorum has missed it`() throws {

@@ -14,6 +14,7 @@ struct LaunchedChainFiles: ChainFiles {
     func requireIndependence() throws { try GenesisReplacement.requireIndependence(of: folder) }
 
     @concurrent func replace(with next: NextChain, restartingOwnNode restart: Restart) async throws -> [String] {
+        try await LocalNetwork(folder).requireNoOpenFork(to: "replace the chain")
         let replacement: GenesisReplacement = try .init(
             of: folder, for: name, keeping: { try ReplacedFaults.keep(in: $0) })
         defer { replacement.end() }

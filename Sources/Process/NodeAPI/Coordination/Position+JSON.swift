@@ -24,6 +24,7 @@ extension PositionRequest: JSONDocument {
             "targets", \.targets, .array(Position.format), "The positions to wait for, at most one for each chain.")
         fields.sparse("links", \.links, .array(.string), "The endpoints of peers that the node must be connected to.")
         fields.sparse("replay", \.awaitsReplay, .bool, "Whether to wait for the transactions that a rollback has kept.")
+        fields.sparse("heights", \.heights, .array(.quantity), "The heights whose block hashes the node reports.")
         fields.sparse("agents", \.isForAgents, .bool, "Whether to ask the agents that run in the node.")
         fields.optional("pause", \.pause, .quantity, "The operation for which a service stops following its chain.")
         fields.optional("resume", \.resume, .quantity, "The operation whose pause ends.")
@@ -57,6 +58,13 @@ extension PositionReport.Progress {
     }
 }
 
+extension NumberedHash {
+    fileprivate static let format: JSONFormat<Self> = .object("NumberedHash", blank: Self(.zero, at: 0)) { fields in
+        fields.required("height", \.height, .quantity)
+        fields.required("hash", \.hash, .hash)
+    }
+}
+
 extension NodeFacts {
     fileprivate static let format: JSONFormat<Self> = .object(
         "NodeFacts", blank: Self(.zero, headHash: .zero, council: VotingSet(members: [], quorum: 0))
@@ -74,6 +82,8 @@ extension NodeFacts {
         fields.defaulted("hasCommittedNext", \.hasCommittedNext, .bool)
         fields.defaulted("hasPendingTransactions", \.hasPendingTransactions, .bool)
         fields.defaulted("oldestState", \.oldestState, .quantity)
+        fields.sparse("hasTwins", \.hasTwins, .bool)
+        fields.sparse("blocks", \.blocks, .array(NumberedHash.format))
         fields.computed("syncMicrosecondsPerBlock", .quantity) {
             $0.syncTimePerBlock.map { UInt64(clamping: $0.microseconds) }
         } set: { (facts: inout Self, count: UInt64) in

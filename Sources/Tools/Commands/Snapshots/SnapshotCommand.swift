@@ -28,6 +28,7 @@ struct SaveSnapshotCommand: ResultCommand {
             throw location.refusal(to: "save a snapshot", instead: "snapshot")
         }
         try Snapshots.requireRoot(options.folder)
+        try await LocalNetwork(options.folder).requireNoOpenFork(to: "save a snapshot")
         let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
             try Snapshots(options.folder).save(name)
         }
