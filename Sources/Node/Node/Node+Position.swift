@@ -3,6 +3,7 @@ import Consensus
 package import Coordination
 import Crypto
 package import Primitives
+import Ranger
 
 // A node as a participant of a `NetworkOperation`.
 extension Node {
