@@ -34,7 +34,7 @@ public struct RecoveryAuthority: Hashable, Sendable {
         guard let last = decisions.lastIndex(where: { $0.recovery == record }) else { return }
         for index in (0...last).reversed() {
             let link: Link = .init(history: .empty, decision: decisions[index])
-            if link.isAuthorized(after: genesis.council, genesis, scheme) {
+            if link.decision.isAuthorized(after: genesis.council, on: genesis, scheme: scheme) {
                 links.insert(link, at: 0)
                 break
             }
@@ -60,7 +60,8 @@ public struct RecoveryAuthority: Hashable, Sendable {
         var previous: RecoveryRecord?
         for link in links {
             guard let councils = try? ProvenCouncils(genesis, after: previous, checking: link.history, scheme: scheme),
-                link.isAuthorized(after: councils.council(at: link.decision.recovery.height + 1), genesis, scheme)
+                link.decision.isAuthorized(
+                    after: councils.council(at: link.decision.recovery.height + 1), on: genesis, scheme: scheme)
             else { return false }
             previous = link.decision.recovery
         }
@@ -68,13 +69,16 @@ public struct RecoveryAuthority: Hashable, Sendable {
     }
 }
 
-extension RecoveryAuthority.Link {
+extension Decision {
     /// A record that keeps the council needs no signature, because it names no key of its author's choice.
-    fileprivate func isAuthorized(after council: Council, _ genesis: Genesis, _ scheme: some SignatureScheme) -> Bool {
-        decision.recovery.council == council
-            || decision.isSigned(
-                byOneOf: genesis.rules.recoveryKey.map { [$0] } ?? [], orBy: council, of: genesis.identity,
-                scheme: scheme)
+    package func isAuthorized(after council: Council, on genesis: Genesis, scheme: some SignatureScheme) -> Bool {
+        recovery.council == council || isSigned(after: council, on: genesis, scheme: scheme)
+    }
+
+    /// Whether the genesis' recovery key has signed it, or a quorum of the previous council.
+    package func isSigned(after council: Council, on genesis: Genesis, scheme: some SignatureScheme) -> Bool {
+        isSigned(
+            byOneOf: genesis.rules.recoveryKey.map { [$0] } ?? [], orBy: council, of: genesis.identity, scheme: scheme)
     }
 }
 

@@ -34,6 +34,22 @@ public struct AuditTally: Hashable, Sendable {
         for signer in seals.signers { validators[signer, default: Work()].sealed += 1 }
         for validator in seals.missed { validators[validator, default: Work()].missed += 1 }
     }
+
+    /// Takes back a block that a rollback has discarded. Invalid seals were never counted, so no count goes below zero.
+    mutating func uncount(transactions: Int, _ seals: SealReport) {
+        var block: AuditTally = AuditTally()
+        block.count(transactions: transactions, private: 0, seals)
+        for count in [\AuditTally.blocks, \.transactions, \.lostRounds] {
+            self[keyPath: count] -= min(self[keyPath: count], block[keyPath: count])
+        }
+        for (validator, done) in block.validators {
+            var work: Work = validators[validator] ?? Work()
+            for count in [\Work.proposed, \.sealed, \.missed, \.due] {
+                work[keyPath: count] -= min(work[keyPath: count], done[keyPath: count])
+            }
+            validators[validator] = work == Work() ? nil : work
+        }
+    }
 }
 
 extension AuditTally: RLPEncodable, RLPDecodable {

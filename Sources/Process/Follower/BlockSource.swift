@@ -141,7 +141,8 @@ final class BlockSource: Sendable {
         return blocks
     }
 
-    private func decision(behind height: Height) async throws(RemoteFailure) -> Decision? {
+    /// The recovery record under which the block at `height` is sealed.
+    func decision(behind height: Height) async throws(RemoteFailure) -> Decision? {
         let request: RPCRequest<Decision?> = CouncilAPI.decision(.height(height))
         return try request.value(of: await node.ask(request.raw), at: height)
     }

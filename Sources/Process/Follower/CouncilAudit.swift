@@ -19,26 +19,32 @@ struct CouncilAudit: ChainAudit {
     /// Goes on where `store` stands.
     init(_ chain: ChainSpec, _ store: ForeignStore) throws(StorageError) {
         (self.chain, self.store) = (chain, store)
+        self.chain.eras = try store.eras(of: chain.genesis.identity)
         guard let note = try store.note() else {
             head = ChainHead(chain.genesis.block(), certificate: nil)
             councils = ProvenCouncils(chain.genesis)
             return
         }
+        // Releases up to 0.5.0 kept the changes of the council only here.
+        let changes: CouncilHistory
         do {
             var decoder = RLPDecoder(note)
             var list = try decoder.list()
             let (header, blockExtension) = (try Header(from: &list), try BlockExtension(from: &list))
             head = ChainHead(header: header, extension: blockExtension, hash: header.hash, certificate: nil)
-            councils = try ProvenCouncils(chain.genesis, checking: try CouncilHistory(from: &list), scheme: P256())
+            changes = try CouncilHistory(from: &list)
             tally = try AuditTally(from: &list)
             try list.finish()
         } catch {
             throw .corrupted(
                 path: store.path, what: "the audit's progress record", expected: "a valid record", found: "\(error)")
         }
+        try store.addCouncilChanges(changes)
+        councils = try store.councils(since: chain.genesis, self.chain.eras)
     }
 
     var next: Height { head.height + 1 }
+    var eras: Eras { chain.eras }
     var firstState: Height? { chain.genesis.height }
     /// A certificate is final.
     var depth: Height { 0 }
@@ -62,7 +68,21 @@ struct CouncilAudit: ChainAudit {
             throw .beyond(
                 "from block \(next) on it uses chain rules that this version does not support: upgrade Firetower")
         }
-        if let decision = prepared.decision { try rollBack(by: decision) }
+        guard let decision = try newDecision(of: prepared) else {
+            return try follow(prepared, beginning: nil, conceding: concedes)
+        }
+        // A flawed block must leave the era as it is.
+        var audit: CouncilAudit = self
+        audit.begin(decision)
+        let consequences: BlockConsequences? = try audit.follow(prepared, beginning: decision, conceding: concedes)
+        self = audit
+        return consequences
+    }
+
+    private mutating func follow(
+        _ prepared: PreparedBlock, beginning decision: Decision?, conceding concedes: Bool
+    ) throws(AuditFailure) -> BlockConsequences? {
+        let certified: CertifiedBlock = Self.certified(prepared)
         let ancestry = ancestry
         var seals: SealReport?
         do throws(CertificateError) {
@@ -72,29 +92,36 @@ struct CouncilAudit: ChainAudit {
         } catch {
             guard concedes else { throw .flawed(BlockFlaw(error)) }
         }
-        let consequences = isStopped ? nil : try execute(prepared, certified, after: ancestry)
+        let consequences = isStopped ? nil : try execute(prepared, certified, after: ancestry, decision)
         tally.count(transactions: certified.block.transactions.count, private: 0, seals)
         head = ChainHead(certified.block, certificate: certified.certificate)
         councils.follow(head)
         return consequences
     }
 
-    /// The next block came about by `decision`. Whoever seals it has signed for that as well, so that a council which
-    /// stays as it was needs no other signature.
-    private mutating func rollBack(by decision: Decision) throws(AuditFailure) {
-        let recovery = decision.recovery
-        guard chain.eras.latest != recovery else { return }
-        let council = councils.council(at: recovery.height + 1)
-        guard
-            recovery.council == council
-                || decision.isSigned(byOneOf: [], orBy: council, of: chain.genesis.identity, scheme: P256())
-        else {
+    /// The record that the next block begins, if the audit lacks it. The block's seals confirm it.
+    private func newDecision(of prepared: PreparedBlock) throws(AuditFailure) -> Decision? {
+        guard let decision = prepared.decision, decision.recovery.height == head.height,
+            chain.eras.isOutdated(by: decision.recovery)
+        else { return nil }
+        guard isAuthorized(decision) else {
             throw .beyond(
-                "from block \(recovery.height + 1) on a different council seals the chain, and no quorum of the "
-                    + "previous council has signed the recovery record")
+                "from block \(next) on a different council seals the chain, and neither the genesis' recovery key nor a "
+                    + "quorum of the previous council has signed the recovery record")
         }
+        return decision
+    }
+
+    private mutating func begin(_ decision: Decision) {
         chain.eras.begin(decision)
-        if recovery.height + 1 == next { councils.begin(recovery) }
+        councils.begin(decision.recovery)
+    }
+
+    /// The audit in the era of the next block. A record that is not authorized leaves it as it is.
+    private func inEra(of prepared: PreparedBlock) -> CouncilAudit {
+        var audit: CouncilAudit = self
+        if let decision = try? newDecision(of: prepared) { audit.begin(decision) }
+        return audit
     }
 
     /// Whoever prepares blocks of such a chain has their seals.
@@ -104,7 +131,7 @@ struct CouncilAudit: ChainAudit {
     }
 
     private func execute(
-        _ prepared: PreparedBlock, _ certified: CertifiedBlock, after ancestry: Ancestry
+        _ prepared: PreparedBlock, _ certified: CertifiedBlock, after ancestry: Ancestry, _ decision: Decision?
     ) throws(AuditFailure) -> BlockConsequences {
         let block = certified.block
         let senders = zip(block.transactions, prepared.senders).compactMap { transaction, sender in
@@ -129,7 +156,8 @@ struct CouncilAudit: ChainAudit {
             try store.append(
                 prepared.stored, block.transactions, timestamp: block.header.timestamp, gasUsed: block.header.gasUsed,
                 receipts: valid.receipts, senders: valid.senders, changes: valid.changes,
-                settlement: Settlement(accountTrie: valid.accountTrie, storageTries: valid.storageTries))
+                settlement: Settlement(accountTrie: valid.accountTrie, storageTries: valid.storageTries),
+                nextCouncil: block.extension.nextCouncil, beginning: decision)
         } catch {
             throw .unreadable(error)
         }
@@ -145,9 +173,10 @@ struct CouncilAudit: ChainAudit {
 
     func quorum(of prepared: PreparedBlock) -> [Address]? {
         let certified = Self.certified(prepared)
+        let audit: CouncilAudit = inEra(of: prepared)
         do throws(CertificateError) {
-            let identity = chain.eras.identity(at: certified.block.number)
-            try certified.verifySeals(committee: ancestry.committee, chain: identity, scheme: P256())
+            let identity = audit.eras.identity(at: certified.block.number)
+            try certified.verifySeals(committee: audit.ancestry.committee, chain: identity, scheme: P256())
             return certified.certificate.signers
         } catch {
             return nil
@@ -156,7 +185,10 @@ struct CouncilAudit: ChainAudit {
 
     /// A fault proof, as rangers make it, with what it takes to check it anywhere.
     func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes? {
-        let certified = Self.certified(prepared)
+        inEra(of: prepared).bundle(against: Self.certified(prepared))
+    }
+
+    private func bundle(against certified: CertifiedBlock) -> Bytes? {
         let proof = proveInvalid(
             certified.block, by: .sealed(certified.certificate), after: ancestry, reading: store.councilLedger,
             on: chain)
@@ -171,10 +203,59 @@ struct CouncilAudit: ChainAudit {
         note.list { list in
             list.append(head.header)
             list.append(head.extension)
-            list.append(councils.history)
+            list.append(CouncilHistory.empty)
             list.append(tally)
         }
         return note.bytes
+    }
+}
+
+// Rollbacks. A record is authorized by the same rule as in `verify-fault`.
+extension CouncilAudit {
+    func isAuthorized(_ decision: Decision) -> Bool {
+        decision.isAuthorized(after: council(before: decision), on: chain.genesis, scheme: P256())
+    }
+
+    func isSigned(_ decision: Decision) -> Bool {
+        decision.isSigned(after: council(before: decision), on: chain.genesis, scheme: P256())
+    }
+
+    private func council(before decision: Decision) -> Council { councils.council(at: decision.recovery.height + 1) }
+
+    /// Whether a quorum of the record's council has sealed the block as the first of the record's era.
+    func isSealed(_ first: CertifiedBlock, under record: RecoveryRecord) -> Bool {
+        let committee: Committee = record.council.committee(
+            at: record.height + 1, parent: record.block, sizeMax: chain.rules.committeeSizeMax)
+        let identity: ChainIdentity = record.identity(of: chain.genesis.identity)
+        return first.block.header.parentHash == record.block
+            && (try? first.verifySeals(committee: committee, chain: identity, scheme: P256())) != nil
+    }
+
+    /// The last executed block that the record keeps. Nil if the audit has yet to reach the record, and loses no block by it.
+    func lastKept(by decision: Decision) throws(StorageError) -> Height? {
+        var later: Eras = eras
+        later.begin(decision)
+        let shared: Height = try eras.lastShared(with: later, head: store.height, hash: store.hash)
+        let (kept, height): (Height, Height) = (max(shared, chain.genesis.height), decision.recovery.height)
+        return kept < store.height || height < head.height || height == store.height ? kept : nil
+    }
+
+    /// Deletes the blocks above `target`, and returns the audit that continues from there. All blocks must be flushed.
+    func rolledBack(to target: Height, by decision: Decision) throws(StorageError) -> CouncilAudit {
+        // Blocks that were only followed by their seals are not in the stored tally.
+        var audit: CouncilAudit = try CouncilAudit(chain, store)
+        for height in stride(from: store.height, to: target, by: -1) {
+            let discarded: CertifiedBlock = try store.certifiedBlock(at: height)
+            let committee: Committee = audit.councils.council(at: height).committee(
+                at: height, parent: discarded.block.header.parentHash, sizeMax: chain.rules.committeeSizeMax)
+            audit.tally.uncount(
+                transactions: discarded.block.transactions.count, SealReport(discarded.certificate, by: committee))
+        }
+        let last: Block =
+            target > chain.genesis.height ? try store.certifiedBlock(at: target).block : chain.genesis.block()
+        audit.head = ChainHead(last, certificate: nil)
+        try store.rollBack(to: target, beginning: decision.recovery.height == target ? decision : nil, with: audit.note)
+        return try CouncilAudit(chain, store)
     }
 }
 

@@ -33,6 +33,8 @@ public struct FollowOptions: Sendable {
 public enum FollowEvent: Sendable {
     case reached(FollowProgress)
     case found(Discrepancy)
+    /// The blocks above this point are about to be deleted, because the chain has discarded them.
+    case rolledBack(to: FollowProgress)
     /// A node keeps us waiting; what it said, once for each reason.
     case waiting(node: String, reason: String)
     /// The audit continues past a block without all checks. It is sent once in a run.

@@ -16,7 +16,7 @@ extension Follower {
     /// Asks every node about the blocks that wait for it.
     func compareAnswers() async throws(Setback) {
         if let audit = audit as? KaiaAudit { return try await compareKaiaNodes(audit) }
-        let blocks = unasked
+        var blocks: [ExecutedBlock] = unasked
         unasked = []
         for source in sources where !blocks.isEmpty {
             let name = source.node.name
@@ -25,7 +25,19 @@ extension Follower {
                 if blocks.contains(where: { !$0.block.transactions.isEmpty }) { noteMissingReceipts(of: source) }
                 continue
             }
-            for (block, answer) in zip(blocks, await answers(of: source, about: blocks)) {
+            let answers: [Answer] = await answers(of: source, about: blocks)
+            // The questions name blocks by their numbers, and the node may have discarded some of them since.
+            if answers.contains(where: { if case .success(.same) = $0 { false } else { true } }) {
+                do throws(Setback) {
+                    if try await followRollback(of: source, below: Self.anyHeight) {
+                        blocks.removeAll { $0.block.header.number >= audit.next }
+                    }
+                } catch {
+                    guard case .node(_, let failure) = error else { throw error }
+                    say(failure, of: source)
+                }
+            }
+            for (block, answer) in zip(blocks, answers) {
                 take(answer, of: source, about: block.block, hasReceipts: !block.block.transactions.isEmpty)
             }
         }

@@ -9,6 +9,7 @@ import Storage
 
 extension Follower {
     func judge(_ block: PreparedBlock, _ flaw: BlockFlaw, _ source: BlockSource) async throws(Setback) {
+        if [.history, .seals].contains(flaw.kind), try await isExplainedByRollback(block, from: source) { return }
         if flaw.kind == .history {
             // A node whose history is the same contradicts itself.
             guard try await !compareHistory(with: source), try await !resumeAfterRecovery(source) else { return }
@@ -136,6 +137,7 @@ extension Follower {
         } catch {
             throw .disk(error)
         }
+        _ = try await followRollback(of: source, below: audit.next)
         var last = min(rejectedKaiaHeader?.number ?? store.writtenHeight, audit.next - 1, limit)
         if source !== self.source {
             // One that is behind is asked for its own last block.
@@ -143,6 +145,7 @@ extension Follower {
         }
         guard let (_, found) = try await difference(from: source, at: last) else { return false }
         if try await compareGenesis(with: source) { return true }
+        if try await followRollback(of: source, below: Self.anyHeight) { return true }
         // Below `low` both agree, at `high` they do not.
         var (low, high, theirs) = (Height(0), last, found)
         while low + 1 < high {
@@ -154,6 +157,7 @@ extension Follower {
             }
         }
         guard let (ours, _) = try await difference(from: source, at: high) else { return false }
+        try await requireRollbacks(below: high, of: source)
         let finding: Discrepancy = .init(historyAt: high, checked: ours, toldNow: theirs, by: source.node.name)
         if let audit = audit as? KaiaAudit { try await judgeFork(finding, audit, source.node) } else { report(finding) }
         return true

@@ -31,6 +31,8 @@ public actor Follower {
     var doubt: Doubt?
     /// The invalid block at which execution has stopped.
     var invalid: (height: Height, hash: Hash32)?
+    /// The records by which the audit has rolled back to a block below theirs. Each can cause that once.
+    var followedRecords: Set<RecoveryRecord> = []
     private var troubles: Set<String> = []
     /// By node, what kept us waiting for it last.
     private var reasons: [String: String] = [:]
@@ -81,6 +83,15 @@ public actor Follower {
     var source: BlockSource { sources[current] }
 
     func turnToNextNode() { current = (current + 1) % sources.count }
+
+    func turn(to source: BlockSource) { current = sources.firstIndex { $0 === source } ?? current }
+
+    func announceRollback(to target: Height) {
+        progress = FollowProgress(
+            height: target, executed: target, written: target, head: target, firstState: audit.firstState)
+        tell(.rolledBack(to: progress))
+        unverifiable = [:]
+    }
 
     // MARK: The loop
 

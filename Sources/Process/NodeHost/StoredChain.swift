@@ -5,7 +5,7 @@ import EVM
 package import EthRPC
 import EthereumChain
 package import Primitives
-import RPCServer
+package import RPCServer
 import Storage
 import ToolProfiles
 package import Validation
@@ -18,6 +18,8 @@ struct StoredChain: FiledChain {
     var board: Board?
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
+    /// The rollbacks of a chain that no node of ours writes.
+    var foreignRollbacks: @Sendable () -> RollbackHistory = { RollbackHistory() }
     var showsOverrides: Bool
     private(set) var session: StateSession?
     /// What PREVRANDAO returns in calls at a fork's pinned block. The header that stands in for it has zero.
@@ -37,7 +39,7 @@ struct StoredChain: FiledChain {
     }
 
     var headHeight: Height { head() }
-    var rollbacks: RollbackHistory { board?.rollbacks ?? RollbackHistory() }
+    var rollbacks: RollbackHistory { board?.rollbacks ?? foreignRollbacks() }
     var atHand: [BlockAtHand] { board?.atHand ?? [] }
     var fork: ForkedState? { chain.fork }
     var oldestState: Height { max(chain.genesis.height, readers.history.oldest) }
@@ -172,7 +174,12 @@ struct StoredChain: FiledChain {
 
 extension StoreReaderPool {
     /// The chain in this store, if no node of this process writes it.
-    package func reader(of chain: ChainSpec, head: @escaping @Sendable () -> Height) -> any ChainReader {
-        StoredChain(chain: chain, readers: self, head: head)
+    package func reader(
+        of chain: ChainSpec, head: @escaping @Sendable () -> Height,
+        rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
+    ) -> any ChainReader {
+        var reader: StoredChain = StoredChain(chain: chain, readers: self, head: head)
+        reader.foreignRollbacks = rollbacks
+        return reader
     }
 }

@@ -168,7 +168,7 @@ extension StoreView {
     }
 
     /// Removes the transactions and logs of the flushed blocks above `target` from their indexes.
-    fileprivate func deleteIndexEntries(above target: Height) throws(StorageError) {
+    func deleteIndexEntries(above target: Height) throws(StorageError) {
         var done: Height = target
         while done < flushedHeight,
             let height = try heightWithTransactions(in: done + 1...flushedHeight, isLowest: true)

@@ -41,6 +41,9 @@ public final class ForeignStore {
         let facts: BlockTables.Facts
         let receipts: [Receipt]
         let senders: [Address]
+        /// Only a Firetower block can change the council, or be the first under a recovery record.
+        var nextCouncil: Council?
+        var decision: Decision?
     }
 
     /// Opens the chain at `path`, or makes it where there is no file.
@@ -77,7 +80,7 @@ public final class ForeignStore {
         let tables = Tables(database)
         let (height, root) = try tables.meta.state()
         try StaleSlots(in: database, tables, height: height, root: root).delete(report: progress)
-        state = StateStore(database, tables, height: height, root: root, lead: 0)
+        state = StateStore(database, tables, height: height, root: root, lead: try tables.trieHistory.lead(at: height))
     }
 
     /// The last block, whose state is at hand.
@@ -118,12 +121,16 @@ public final class ForeignStore {
     /// - Parameter timestamp: In seconds since 1970.
     public func append(
         _ block: ForeignBlock, _ transactions: [Transaction], timestamp: UInt64, gasUsed: Gas, receipts: [Receipt],
-        senders: [Address], changes: StateChanges, settlement: Settlement
+        senders: [Address], changes: StateChanges, settlement: Settlement, nextCouncil: Council? = nil,
+        beginning decision: Decision? = nil
     ) throws(StorageError) {
         let facts = BlockTables.Facts(
             height: state.height + 1,
             timestampMilliseconds: timestamp.multipliedReportingOverflow(by: 1000).partialValue, gasUsed: gasUsed)
-        waiting.append(Row(block: block, facts: facts, receipts: receipts, senders: senders))
+        waiting.append(
+            Row(
+                block: block, facts: facts, receipts: receipts, senders: senders, nextCouncil: nextCouncil,
+                decision: decision))
         state.adopt(RecentBlock(facts.height, transactions, receipts, changes, settlement))
     }
 
@@ -161,5 +168,53 @@ public final class ForeignStore {
         try tables.blocks.insert(
             .init(hash: block.hash, header: block.header, extension: block.rest, certificate: block.seals),
             body: block.transactions, row.facts, receipts: row.receipts, senders: row.senders)
+        if let council = row.nextCouncil { try tables.councils.insert(council, after: row.facts.height) }
+        if let decision = row.decision { try tables.eras.begin(decision) }
+    }
+}
+
+// What only a Firetower chain has. All of it concerns the written blocks.
+extension ForeignStore {
+    private var view: StoreView { state.view(upTo: writtenHeight) }
+
+    package func eras(of genesis: ChainIdentity) throws(StorageError) -> Eras { try view.eras(of: genesis) }
+
+    package func councils(since genesis: Genesis, _ eras: Eras) throws(StorageError) -> ProvenCouncils {
+        try view.councils(since: genesis, eras)
+    }
+
+    package func certifiedBlock(at height: Height) throws(StorageError) -> CertifiedBlock {
+        guard let block = try view.block(at: height), let certificate = try view.certificate(at: height) else {
+            throw view.missing("block \(height)")
+        }
+        return CertifiedBlock(block: block, certificate: certificate)
+    }
+
+    /// Adds those changes that the file lacks.
+    package func addCouncilChanges(_ history: CouncilHistory) throws(StorageError) {
+        guard !history.steps.isEmpty else { return }
+        let known: Set<Height> = Set(try view.councilChanges(countMax: .max).map(\.height))
+        try state.database.transaction { () throws(StorageError) in
+            for step in history.steps where !known.contains(step.sealed.header.number) {
+                guard let council = step.extension.nextCouncil else { continue }
+                try state.tables.councils.insert(council, after: step.sealed.header.number)
+            }
+        }
+    }
+
+    /// Deletes the blocks above `target`, their state and their recovery records, in one transaction with the new note.
+    ///
+    /// - Parameter decision: The record under which the chain continues from `target`, if there is one.
+    package func rollBack(to target: Height, beginning decision: Decision?, with note: Bytes) throws(StorageError) {
+        precondition(waiting.isEmpty, "blocks are flushed before a rollback")
+        let (before, tables): (StoreView, Tables) = (view, state.tables)
+        try state.rewind(to: target) { () throws(StorageError) in
+            try before.deleteIndexEntries(above: target)
+            try tables.blocks.forget(above: target)
+            try tables.councils.forget(above: target)
+            try tables.eras.forget(from: target)
+            if let decision { try tables.eras.begin(decision) }
+            try tables.meta.set(.note, note.hex)
+        }
     }
 }

@@ -139,6 +139,48 @@ struct CouncilFollowTests {
         #expect(end.doubt?.height == 3, "\(end)")
     }
 
+    /// A node that presents a recovery record for the blocks above `height`.
+    private func node(
+        of network: Network, rollingBackTo height: Height, to council: Council, signedBy keys: [NodeKey]
+    ) throws -> NearbyNode {
+        let identity: ChainIdentity = network.chain.genesis.identity
+        let record: RecoveryRecord = Eras(identity).next(
+            from: height, network.chain.blocks[Int(height)].hash, council, decidedAt: 1, keepsTransactions: false)
+        let encoded: String = Decision(record, of: identity, by: keys).rlp.hex
+        let node: NearbyNode = try network.node()
+        node.change { method, parameters, _ in
+            let asked: UInt256? = parameters.first?.string.flatMap { try? UInt256(hex: $0) }
+            return method == "council_decision" && asked ?? 0 > UInt256(height) ? "\"\(encoded)\"" : nil
+        }
+        return node
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func `a recovery record discards audited blocks only if it is signed with authority`(
+        isForeign: Bool, keepsCouncil: Bool
+    ) async throws {
+        let network = try Network(blocks: 4)
+        _ = try await follow(network.network, [try network.node()], in: network.folder, until: 4)
+        let members: [CouncilMember] = network.chain.genesis.council.members
+        let node = try node(
+            of: network, rollingBackTo: 2,
+            to: keepsCouncil ? network.chain.genesis.council : try Council([members[0]]),
+            signedBy: isForeign
+                ? [NodeKey()] : network.chain.nodeKeys)
+        let end = try await follow(network.network, [node], in: network.folder, until: 2)
+        #expect(end.height == (isForeign ? 4 : 2) && end.tally.blocks == end.height && end.findings.isEmpty, "\(end)")
+    }
+
+    @Test func `a council that a foreign key has named is refused`() async throws {
+        let network = try Network(blocks: 4)
+        let node = try node(
+            of: network, rollingBackTo: 2,
+            to: try Council([network.chain.genesis.council.members[0]]),
+            signedBy: [network.chain.nodeKeys[0]])
+        let end = try await follow(network.network, [node], in: network.folder, until: 4)
+        #expect(end.height == 2 && end.doubt?.height == 3 && end.findings.isEmpty, "\(end)")
+    }
+
     @Test func `a node that has no sealed blocks to give keeps it waiting, and is not accused`() async throws {
         let network = try Network(blocks: 2)
         let node = try network.node()

@@ -38,13 +38,19 @@ final class EraTable {
     func replace(_ known: [Decision], by decisions: [Decision]) throws(StorageError) {
         // A network of tests goes back thousands of times: only what differs is written.
         let shared = zip(known, decisions).prefix { $0 == $1 }.count
-        if shared < known.count { try forgetDecisions.bind(1, known[shared].recovery.height).run() }
-        for decision in decisions[shared...] {
-            let encoded = decision.rlp
-            writeDecision.bind(1, decision.recovery.height).bind(2, encoded)
-            try writeDecision.bind(3, UInt64(Checksum.of(encoded))).run()
-        }
+        if shared < known.count { try forget(from: known[shared].recovery.height) }
+        for decision in decisions[shared...] { try begin(decision) }
     }
+
+    /// As `Eras.begin`.
+    func begin(_ decision: Decision) throws(StorageError) {
+        try forget(from: decision.recovery.height)
+        let encoded: Bytes = decision.rlp
+        writeDecision.bind(1, decision.recovery.height).bind(2, encoded)
+        try writeDecision.bind(3, UInt64(Checksum.of(encoded))).run()
+    }
+
+    func forget(from height: Height) throws(StorageError) { try forgetDecisions.bind(1, height).run() }
 
     /// Keeps a block that is no longer in the chain.
     ///

@@ -2,6 +2,7 @@ import EthRPC
 import Follower
 import NodeAPI
 import Primitives
+import RPCServer
 import Synchronization
 
 /// What clients may ask about a chain that is followed, without waiting for whoever follows it.
@@ -14,6 +15,7 @@ final class FollowBoard: Sendable {
         var told: [Bytes]
         /// What the network's nodes said last while they gave no block.
         var hindrance: String?
+        var rollbacks: RollbackHistory = .init()
     }
 
     private let state: Mutex<State>
@@ -35,6 +37,7 @@ final class FollowBoard: Sendable {
     var findings: [Discrepancy] { state.withLock(\.findings) }
     var told: [Bytes] { state.withLock(\.told) }
     var hindrance: String? { state.withLock(\.hindrance) }
+    var rollbacks: RollbackHistory { state.withLock(\.rollbacks) }
 
     func tell(_ finding: Bytes) { state.withLock { $0.told.append(finding) } }
 
@@ -42,11 +45,14 @@ final class FollowBoard: Sendable {
 
     func take(_ event: FollowEvent) {
         let before = written
-        defer { if written > before { events.publish(.head(written)) } }
+        defer { if written != before { events.publish(.head(written)) } }
         state.withLock { state in
             switch event {
             case .reached(let progress): (state.progress, state.hindrance) = (progress, nil)
             case .found(let finding): state.findings.append(finding)
+            case .rolledBack(let progress):
+                state.progress = progress
+                state.rollbacks.add(to: progress.written)
             case .unverified: break
             case .waiting(let node, let reason): state.hindrance = "\(node): \(reason)"
             }

@@ -136,7 +136,7 @@ actor FollowRun {
         let board = board
         return switch subject.network {
         case .ethereum(let network): FollowedChain(network: network, board: board, readers: readers)
-        case .council(let chain): readers.reader(of: chain) { board.written }
+        case .council(let chain): readers.reader(of: chain, head: { board.written }, rollbacks: { board.rollbacks })
         case .kaia: UnexecutedChain(board: board, readers: readers)
         }
     }
@@ -201,6 +201,8 @@ actor FollowRun {
             case .reached(let progress):
                 tell(progress)
                 await withdrawFindings(upTo: progress.written)
+            case .rolledBack(let progress):
+                log.notice("the chain has rolled back, and the audit resumes from block \(progress.height)")
             case .unverified(let blocks): tell(blocks)
             case .waiting(let node, let reason): log.warning("waiting for \(node): \(reason)")
             case .found(let finding):
