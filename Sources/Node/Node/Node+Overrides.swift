@@ -20,7 +20,7 @@ extension Node {
     /// `changes` with their ids, for `Event.overridden`. Nil if too many overrides are pending.
     public func numbered(_ changes: [Override.Change]) -> [Override]? {
         let numbered = overrides.numbered(changes, by: address, at: time.unixMilliseconds)
-        return overrides.hasRoom(for: numbered, among: nodeCount) ? numbered : nil
+        return overrides.hasRoom(for: numbered, among: nodeCount, within: settings.pool) ? numbered : nil
     }
 
     /// How long a node that lacks these ids would still give lower ones. It is at most the time that they span, because
@@ -92,7 +92,9 @@ extension Node {
         // A forgotten block may have applied them. The peer sends the rest again when it has caught up.
         guard batch.head >= overrides.knownSince else { return }
         // Without a confirmation, the peer repeats the batch until a block has made room.
-        guard batch.overrides.isEmpty || overrides.hasRoomForMerge(among: nodeCount) else { return }
+        guard batch.overrides.isEmpty || overrides.hasRoomForMerge(among: nodeCount, within: settings.pool) else {
+            return
+        }
         if !hasOtherBranch(number), take(overrides: batch.overrides) {
             for peer in overridePeers where peer.number != number && !batch.informed.contains(peer.address) {
                 sendOverrides(to: peer.number)

@@ -4,8 +4,6 @@ import Validation
 
 /// The overrides that wait for a block, and those that recent blocks have applied, so that each is applied once.
 struct PendingOverrides: Sendable {
-    /// The total `Override.weight` of the pending ones up to which a node takes more from its clients.
-    static let weightMax: Int = 16 << 20
     /// Applied overrides that are remembered. Beyond that, the older half is forgotten.
     static let appliedMax: Int = 4 * BlockCheats.overridesMax
     /// An id ends in this many bits of its origin's address.
@@ -36,13 +34,16 @@ struct PendingOverrides: Sendable {
     init(head: Height) { knownSince = head }
 
     /// Whether a client may add these. A request to mine must get in even after a merge, because only a block makes room.
-    func hasRoom(for overrides: [Override], among nodes: Int) -> Bool {
+    func hasRoom(for overrides: [Override], among nodes: Int, within limits: PoolLimits) -> Bool {
         overrides.contains(where: \.isMining)
-            ? hasRoomForMerge(among: nodes) : overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax
+            ? hasRoomForMerge(among: nodes, within: limits)
+            : overrides.reduce(weight) { $0 + $1.weight } <= limits.overrideWeightMax
     }
 
     /// Whether a peer may add a batch. During a partition, the clients of every node can have filled it separately.
-    func hasRoomForMerge(among nodes: Int) -> Bool { weight < (nodes + 1) * Self.weightMax }
+    func hasRoomForMerge(among nodes: Int, within limits: PoolLimits) -> Bool {
+        weight < (nodes + 1) * limits.overrideWeightMax
+    }
 
     func isPending(_ id: UInt64) -> Bool { ids.contains(id) }
 

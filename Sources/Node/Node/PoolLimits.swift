@@ -28,6 +28,8 @@ public struct PoolLimits: Sendable, Hashable {
     public var blobReplacementPercent: UInt64 = 100
     /// Blobs of all transactions that wait. They are on disk, and take no slots.
     public var blobsMax: Int = 512
+    /// The total `Override.weight` of the pending cheat codes up to which a node takes more from its clients.
+    public var overrideWeightMax: Int = 16 << 20
     /// Authorizations of one transaction (EIP-7702): each costs everybody the recovery of a signature.
     public var authorizationsMax = 64
     /// Whether what is signed for no chain in particular (before EIP-155) is taken, from clients and peers: anybody

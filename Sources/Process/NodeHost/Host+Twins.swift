@@ -28,13 +28,13 @@ extension Host {
         while crew.reader.history.limit != nil, !Task.isCancelled {
             // No event says that the last node of the network is back.
             await pause(Self.twinsCheckInterval)
-            guard let held = crew.reader.history.twinsEra, !Task.isCancelled else { continue }
-            if hasTwins {
-                // A node that lagged may have followed an earlier rollback since.
-                if held != era { holdHistory(forTwinsIn: era) }
-            } else if node.standstill == nil {
-                let isOver: Bool = held < era ? true : await excludesFork(in: network)
-                if isOver, !hasTwins, !hasStopped { holdHistory(forTwinsIn: nil) }
+            guard !Task.isCancelled else { return }
+            switch crew.reader.history.reviewTwins(areRunning: hasTwins, in: era, hasHalted: node.standstill != nil) {
+            case .keep: break
+            case .renew: holdHistory(forTwinsIn: era)
+            case .release: if !hasStopped { holdHistory(forTwinsIn: nil) }
+            case .releaseUnlessForked:
+                if await excludesFork(in: network), !hasTwins, !hasStopped { holdHistory(forTwinsIn: nil) }
             }
         }
     }

@@ -1,3 +1,4 @@
+internal import Chain
 internal import Primitives
 
 // When the state is written. SQLite has one writer per file, so a flush is split into short transactions, between which

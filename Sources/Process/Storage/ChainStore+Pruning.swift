@@ -2,20 +2,7 @@ public import Chain
 public import Primitives
 internal import Validation
 
-/// Which past states a node serves and can roll back to.
-public struct HistoryWindow: Hashable, Sendable {
-    /// The number of blocks before the head whose state is kept. Nil keeps everything from `oldest` on.
-    public var limit: Height?
-    /// The lowest block whose state is available. A rollback does not lower it.
-    public var oldest: Height = 0
-    /// It may lie below `oldest`. Its state is then kept for rollbacks, but not served.
-    public var snapshot: SnapshotHold?
-    /// The era in which twins may have forked the chain. `oldest` does not advance while there is one.
-    public var twinsEra: UInt64?
-
-    /// The window of the blocks that a rollback can reach.
-    public var forRollback: HistoryWindow { HistoryWindow(limit: limit, oldest: min(oldest, snapshot?.height ?? .max)) }
-
+extension HistoryWindow {
     /// - Throws: `.pruned` below `oldest`.
     public func check(_ height: Height) throws(StorageError) {
         guard height >= oldest else { throw .pruned(height, oldest: oldest, limit: limit) }
@@ -72,11 +59,19 @@ extension ChainStore {
 
     /// The start of the window once `block` is the head.
     func oldestState(after block: Block) throws(StorageError) -> Height {
-        let window = history
-        guard let limit = window.limit, block.lastHeight > limit, !isHistoryHeld, window.twinsEra == nil,
-            try !hasChildChains()
-        else { return window.oldest }
-        return max(window.oldest, block.lastHeight - limit)
+        let window: HistoryWindow = history
+        let next: Height = window.oldest(atHead: block.lastHeight)
+        guard next > window.oldest, !isHistoryHeld, try !hasChildChains() else { return window.oldest }
+        return next
+    }
+}
+
+extension MetaTable {
+    func snapshotHold() throws(StorageError) -> SnapshotHold? {
+        guard let encoded = try bytes(.snapshotHold), !encoded.isEmpty else { return nil }
+        do { return try SnapshotHold(rlp: encoded) } catch {
+            throw .corrupted(path: path, what: "meta.snapshot_hold", expected: "a height and an era", found: "\(error)")
+        }
     }
 }
 

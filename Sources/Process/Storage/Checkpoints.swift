@@ -1,3 +1,4 @@
+internal import Chain
 internal import Primitives
 
 // Every flush leaves a checkpoint of the tries behind. Files that were converted are given theirs afterwards.

@@ -1,4 +1,4 @@
-package import Chain
+public import Chain
 public import Primitives
 internal import Synchronization
 

@@ -63,7 +63,7 @@ import Validation
 
     @Test mutating func `a peer's overrides are taken beyond the limit for clients, or else not confirmed`() {
         let code = Override.Change.code(Address(lastBytesOf: keccak256([1])), Bytes(repeating: 0, count: 16_256))
-        let (size, share) = (OverrideBatch.weightMax >> 14, PendingOverrides.weightMax >> 14)
+        let (size, share) = (OverrideBatch.weightMax >> 14, PoolLimits().overrideWeightMax >> 14)
         var confirmed = 0
         while confirmed < 5 * share, confirms(hear((1...size).map { Override(id: UInt64(confirmed + $0), code) })) {
             confirmed += size

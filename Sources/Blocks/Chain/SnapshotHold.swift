@@ -1,4 +1,3 @@
-internal import Chain
 public import Primitives
 
 /// The block of the oldest `evm_snapshot` that is still valid. Pruning keeps its state.
@@ -10,10 +9,10 @@ public struct SnapshotHold: Hashable, Sendable {
     public init(height: Height, era: UInt64) { (self.height, self.era) = (height, era) }
 
     /// A snapshot can be reused until a later rollback discards its block.
-    func isValid(in eras: Eras) -> Bool { eras.recovery(at: height)?.era ?? 0 <= era }
+    package func isValid(in eras: Eras) -> Bool { eras.recovery(at: height)?.era ?? 0 <= era }
 
     /// A hold that keeps all that either keeps, for at least as long.
-    func merged(with other: SnapshotHold?) -> SnapshotHold {
+    package func merged(with other: SnapshotHold?) -> SnapshotHold {
         SnapshotHold(height: min(height, other?.height ?? .max), era: max(era, other?.era ?? 0))
     }
 }
@@ -30,14 +29,5 @@ extension SnapshotHold: RLPCodable {
         var list: RLPDecoder = try decoder.list()
         (height, era) = try (list.uint64(), list.uint64())
         try list.finish()
-    }
-}
-
-extension MetaTable {
-    func snapshotHold() throws(StorageError) -> SnapshotHold? {
-        guard let encoded = try bytes(.snapshotHold), !encoded.isEmpty else { return nil }
-        do { return try SnapshotHold(rlp: encoded) } catch {
-            throw .corrupted(path: path, what: "meta.snapshot_hold", expected: "a height and an era", found: "\(error)")
-        }
     }
 }
