@@ -24,7 +24,8 @@ extension HealthFinding {
 
     package static func notVoting(_ validator: String) -> HealthFinding {
         HealthFinding(
-            .validatorNotVoting, .warning, subject: validator, "the validator has lost its vote log",
-            advice: "It votes again after every other validator has reported the votes that it has seen.")
+            .validatorNotVoting, .warning, subject: validator, "the validator's vote log is lost or may be out of date",
+            advice: "It votes again once the other nodes have supplied its earlier votes and the blocks that it lacks. "
+                + "Start any that are stopped or paused.")
     }
 }

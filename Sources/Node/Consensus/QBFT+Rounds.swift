@@ -30,7 +30,7 @@ extension QBFT {
     public mutating func endSilence(recalling votes: [Vote], from open: UInt64) -> [Action] {
         voter.endSilence(recalling: votes, from: open)
         restored += votes.filter { $0.height > height }.map { .vote($0) }
-        proposingRound = nil
+        proposingRound = voter.votes(in: round).contains { $0.kind == .proposal } ? round : nil
         guard isMember, !isDecided else { return [] }
         if open > round { return changeRound(to: open) }
         // It has followed the others so far; what it would have said in this round it says now.

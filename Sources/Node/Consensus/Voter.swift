@@ -10,7 +10,7 @@ public import Primitives
 /// V5: One commit a round, and only for the block it prepared there, so no E1 and no E3 pair.
 /// V6: A round change claims at least what it has committed to, so no E4 pair (amnesia).
 /// V7: One round change for a target round, so no E5 pair.
-/// V8: Where its log is lost it stays silent until it knows again what it may have signed (consensus.md 13).
+/// V8: Where its log is lost or unverified it stays silent until it knows again what it may have signed (consensus.md 13).
 ///
 /// What it grants must be on disk before the signature leaves: see `VoteRecord`.
 public struct Voter: Sendable {
@@ -50,12 +50,12 @@ public struct Voter: Sendable {
         firstOpenRound = 0
     }
 
-    /// V8: from here on it votes, bound by what others have kept of its votes of this height.
+    /// V8: from here on it votes, bound by its log and by what others have kept of its votes of this height.
     ///
     /// - Parameter round: The first round in which there can be no others.
     public mutating func endSilence(recalling votes: [Vote], from round: UInt64) {
         isSilent = false
-        cast = votes.filter { $0.height == height }.sorted { $0.round < $1.round }
+        cast = (cast + votes.filter { $0.height == height && !cast.contains($0) }).sorted { $0.round < $1.round }
         firstOpenRound = round
     }
 

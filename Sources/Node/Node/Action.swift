@@ -27,7 +27,7 @@ public enum Action: Sendable {
     indirect case build(BuildRequest, round: UInt64, by: any BlockExecutor)
     /// Write these and sync; answer with `.durable` afterwards, never before.
     case persist([VoteRecord])
-    /// Begin the vote log anew with these, before any later `.persist`: what was lost is known again.
+    /// Add these to the vote log before any later `.persist`, and trust it from then on: what was lost is known again.
     case restoreVotes([VoteRecord])
     /// Remember, for a restart before that, through which height lost votes may stand.
     case keepSilent(through: Height)

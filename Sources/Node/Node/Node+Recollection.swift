@@ -7,7 +7,7 @@ import Ranger
 public struct VotingSilence: Sendable, Hashable {
     /// The last height at which it keeps silent, if nobody helps it out before.
     public let through: Height
-    /// Members of the council that have not told yet what they know of its votes.
+    /// The nodes that have not reported its votes yet, or whose blocks it lacks.
     public let waitsFor: [Address]
 }
 
@@ -15,6 +15,9 @@ public struct VotingSilence: Sendable, Hashable {
 // It votes again once everybody in the council has told what it knows, or once the heights have passed that can hold
 // lost votes. At the beginning of a chain a quorum is enough, for nobody has voted yet. Where the council may change,
 // whoever has no seat asks as well: it may have had one, and may get one.
+//
+// A log that may be an earlier copy is treated in the same way, and its records are kept. If the answers show nothing that
+// it lacks, the validator continues as after an ordinary restart.
 extension Node {
     /// Heights that a peer may be ahead for its answer to count: votes further above our head are not kept.
     private static var recallReach: Height { 8 }
@@ -26,10 +29,32 @@ extension Node {
     /// Why this validator keeps silent; nil where it votes.
     public var votingSilence: VotingSilence? {
         // A node that has fetched blocks is silent even before a peer's response shows that votes may be lost.
-        guard let recollection, recollection.isNoted || takesPart && tail.height > genesis.height else { return nil }
+        guard let known = recollection,
+            known.isNoted || takesPart && (tail.height > genesis.height || known.copy != nil)
+        else { return nil }
+        var awaited: [Address] = required(by: known).filter { !known.hasAnswer(from: $0) }
+        let longer: Witnesses.LongestChain? = longerChain(in: known)
+        if let longer, !awaited.contains(longer.holder) { awaited.append(longer.holder) }
         return VotingSilence(
-            through: recollection.silentThrough ?? max(tail.height, recollection.head) + 1,
-            waitsFor: otherMembers.filter { !recollection.hasAnswer(from: $0) })
+            through: known.silentThrough ?? max(tail.height, known.head, longer?.height ?? 0) + 1, waitsFor: awaited)
+    }
+
+    /// The nodes that must all answer. Only rangers can know the later blocks of a sole validator.
+    private func required(by known: Recollection) -> [Address] {
+        otherMembers.isEmpty && known.copy != nil ? known.witnesses.remoteRangers : otherMembers
+    }
+
+    /// The chain in another node's database, until this node has caught up with it.
+    private func longerChain(in known: Recollection) -> Witnesses.LongestChain? {
+        guard let chain = known.witnesses.longestChain else { return nil }
+        return (chain.era, chain.height) > (eras.latest?.era ?? 0, tail.height) ? chain : nil
+    }
+
+    /// Rangers are not required to answer, because they need not connect to every validator.
+    private func hasWaitedForRangers(_ known: Recollection) -> Bool {
+        let witnesses: Witnesses = known.witnesses
+        return now >= Self.recallPatience
+            || witnesses.hasReadDisks && witnesses.runningRangers.allSatisfy(known.hasAnswer)
     }
 
     private var otherMembers: [Address] { nextCouncil.members.map(\.address).filter { $0 != address } }
@@ -52,7 +77,9 @@ extension Node {
     /// Asks again whoever has not answered yet.
     mutating func askForVotes() {
         guard let recollection else { return }
-        let silent = table.peers.filter { $0.isCouncil && !recollection.hasAnswer(from: $0.address) }
+        let silent = table.peers.filter {
+            ($0.isCouncil || !isRanger) && !recollection.hasAnswer(from: $0.address)
+        }
         askForPeers(silent.map(\.number))
         recollect()
     }
@@ -65,25 +92,41 @@ extension Node {
         let start: Height = genesis.height
         if recollection?.noteLoss(above: start) == true { note(.votesLost) }
         if let last = known.silentThrough, tail.height >= last { return speak(recalling: [], from: 0) }
-        guard tail.height >= known.head, now >= Self.recallPatience, !sync.isFetching || now >= Self.fetchPatience
-        else { return }
-        let told = otherMembers.count(where: known.hasAnswer)
-        let isBeginning = tail.header.number == 0 && known.silentThrough == nil
-        if told == otherMembers.count {
-            speakWithMemory()
-        } else if told + 1 >= nextCouncil.whole.quorum {
-            if isBeginning { return speakWithMemory() }
-            // A block that nobody here has seen yet may have been sealed with our vote, and we may have voted above it.
-            if known.silentThrough == nil { keepSilent(through: known.head + 2) }
+        if let chain = longerChain(in: known) {
+            let next: CertifiedBlock? = chain.lastBlocks.first { $0.block.number == tail.height + 1 }
+            if let next, chain.era == eras.latest?.era ?? 0 { take(next) }
+            return
         }
+        guard tail.height >= known.head, hasWaitedForRangers(known), !sync.isFetching || now >= Self.fetchPatience
+        else { return }
+        archiveGenuine(known.witnesses.votes.filter { $0.vote.height > tail.height })
+        let asked: [Address] = required(by: known)
+        let told = asked.count(where: known.hasAnswer)
+        let isBeginning = tail.header.number == 0 && known.silentThrough == nil && known.copy == nil
+        if told == asked.count {
+            speakWithMemory(known)
+        } else if !otherMembers.isEmpty, told + 1 >= nextCouncil.whole.quorum {
+            if isBeginning { return speakWithMemory(known) }
+            // Where no disk can answer for an absent validator, a copied network could not start without it otherwise.
+            if known.copy != nil, !known.witnesses.hasReadDisks, seemsComplete(known) {
+                return speak(recalling: [], from: 0)
+            }
+            // A block that nobody here has seen yet may have been sealed with our vote, and we may have voted above it.
+            if known.silentThrough == nil { keepSilent(through: lastHeightWithVotes(known)) }
+        }
+    }
+
+    /// Stopped nodes report no head, so this node's own counts too.
+    private func lastHeightWithVotes(_ known: Recollection) -> Height {
+        max(known.head, known.witnesses.stopped.isEmpty ? 0 : tail.height) + 2
     }
 
     /// Whoever has no seat may get one: it learns meanwhile up to which height it may have voted, before it lost all.
     private mutating func recollectUnseated(_ known: Recollection) {
         guard let last = known.silentThrough else {
             let told = nextCouncil.members.count { known.hasAnswer(from: $0.address) }
-            if told >= nextCouncil.whole.quorum { keepSilent(through: known.head + 2) }
-            return
+            guard told >= nextCouncil.whole.quorum, longerChain(in: known) == nil else { return }
+            return keepSilent(through: lastHeightWithVotes(known))
         }
         if tail.height >= last { speak(recalling: [], from: 0) }
     }
@@ -94,21 +137,44 @@ extension Node {
         emit(.keepSilent(through: height))
     }
 
-    private mutating func speakWithMemory() {
+    /// This validator's votes at the open heights, as far as anybody has reported them.
+    private var reportedVotes: [Vote] {
+        (ranger.archive.votes(at: tail.height + 1) + ranger.archive.votes(at: tail.height + 2))
+            .filter { $0.validator == address }.map(\.vote)
+    }
+
+    /// Whether neither the chain nor any report shows a vote that the log lacks.
+    private func seemsComplete(_ known: Recollection) -> Bool {
+        let hasReachedHead: Bool = known.copy.map { tail.height <= $0.height } ?? (tail.header.number == 0)
+        return hasReachedHead && reportedVotes.allSatisfy(known.logged.contains)
+            && !ranger.archive.votes(at: tail.height + 1).contains { followsLostProposal($0.vote, known) }
+    }
+
+    private mutating func speakWithMemory(_ known: Recollection) {
+        if seemsComplete(known) { return speak(recalling: [], from: 0) }
         let heard = ranger.archive.votes(at: tail.height + 1)
-        let own = (heard + ranger.archive.votes(at: tail.height + 2)).filter { $0.validator == address }
-        if tail.header.number == 0, own.isEmpty { return speak(recalling: [], from: 0) }
+        let own: [Vote] = reportedVotes
+        let missing: [Vote] = own.filter { !known.logged.contains($0) }.sorted { $0.round < $1.round }
         // One liar cannot lure us into a round where nobody else is.
         let reached = nextCouncil.members
             .map { member in heard.filter { $0.validator == member.address }.map(\.vote.round).max() ?? 0 }
             .sorted(by: >)
         let last = max(
-            own.map(\.vote.round).max() ?? 0, reached[min(nextCouncil.whole.faultTolerance, reached.count - 1)])
-        speak(recalling: own.map(\.vote), from: min(last + 1, QBFT.roundMax))
+            own.map(\.round).max() ?? 0, reached[min(nextCouncil.whole.faultTolerance, reached.count - 1)])
+        speak(recalling: missing, from: min(last + 1, QBFT.roundMax))
+    }
+
+    /// Whether a vote is for a block that this validator must have proposed, although its log has no such proposal. A node
+    /// that has crashed repeats its own votes, but may have forgotten the proposal.
+    private func followsLostProposal(_ vote: Vote, _ known: Recollection) -> Bool {
+        vote.kind == .prepare && consensus.committee.proposer(height: vote.height, round: vote.round).address == address
+            && !known.logged.contains { $0.kind == .proposal && $0.height == vote.height && $0.round == vote.round }
     }
 
     private mutating func speak(recalling votes: [Vote], from round: UInt64) {
-        if recollection?.isNoted == true { note(.votesAgain(height: tail.height + 1, recalled: votes.count)) }
+        if recollection?.isNoted == true || recollection?.copy != nil && !isRanger {
+            note(.votesAgain(height: tail.height + 1, recalled: votes.count))
+        }
         recollection = nil
         emit(.restoreVotes(votes.map { .vote($0) }))
         perform(consensus.endSilence(recalling: votes, from: round))

@@ -157,7 +157,7 @@ extension Node {
         var memory = NodeMemory(tail: tail)
         memory.councils = councils
         // Whoever has lost its votes may have been in this era before.
-        memory.lacksVotes = recollection != nil
+        recollection?.carryOver(to: &memory)
         let wasOnDemand: Bool = clock.rhythm.waits
         let (restoring, hasDecided): ([Override.Change], Bool) = (runState.restoring, runState.hasDecided)
         reset(to: memory, in: eras)

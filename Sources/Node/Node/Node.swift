@@ -68,7 +68,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             committee: councils.council(at: next).committee(
                 at: next, parent: memory.tail.hash, sizeMax: rules.committeeSizeMax),
             chain: settings.chain.eras.identity, timeouts: settings.timeouts, restored: memory.votes,
-            isSilent: memory.lacksVotes)
+            isSilent: memory.lacksVotes || memory.hasUnverifiedVotes)
         time = NodeTime(wallClockStart: settings.wallClockStart)
         mempool = Mempool(rules: rules, limits: settings.pool)
         overrides = PendingOverrides(head: memory.tail.height)
@@ -91,9 +91,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         ranger.participation = ParticipationLog()
         // Nor did they arrive now.
         heightTimes = []
-        if memory.lacksVotes, !isRanger || mayCouncilChange {
-            recollection = Recollection(silentThrough: memory.silentThrough, head: memory.resyncTarget)
-        }
+        if !isRanger || mayCouncilChange { recollection = Recollection(memory) }
     }
 
     /// Applies `event` and returns what the host must do, in this order.

@@ -82,6 +82,10 @@ public struct NodeMemory: Sendable {
     public var votes: [VoteRecord]
     /// Whether there is no vote log, or an empty one for a lost one: then others are asked first (consensus.md 13).
     public var lacksVotes: Bool
+    /// Whether the vote log may be an earlier copy. Others are asked first then, too, and their answers are added to it.
+    public var hasUnverifiedVotes: Bool = false
+    /// Read only if the vote log is lost or unverified.
+    public var witnesses: Witnesses = .init()
     /// The last height that can hold lost votes, where the chain on disk tells.
     public var silentThrough: Height?
     /// The height of the chain when the node's data was deleted. A sole validator has no other validator to ask for it.

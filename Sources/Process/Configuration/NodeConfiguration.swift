@@ -34,6 +34,9 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// An empty file with this name in the data folder says that the validator's key is as new as the folder: it need not
     /// ask anybody what it has signed. The node removes it at its first start.
     public static let neverVotedMark = "never-voted"
+    /// An empty file with this name in the data folder says that the vote log lacks no vote, although it is a copy. The node
+    /// removes it at its next start.
+    public static let currentVotesMark: String = "votes-are-current"
     /// The file in the data directory that holds the pending overrides.
     public static let overridesFile = "overrides.log"
     /// The file in the data directory that records the node's part in each injection.

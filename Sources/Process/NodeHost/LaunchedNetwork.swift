@@ -39,6 +39,8 @@ package protocol LaunchedNetwork: NetworkService {
     var methods: [RPCMethod] { get }
     /// A stopped or paused node whose database has a later rollback. Nil also if the nodes share no directory.
     func absentNode(pastEra era: UInt64) -> String?
+    /// Where a node of this machine has its chain. Nil if its configuration cannot be read.
+    func databasePath(of process: LaunchedProcess) -> String?
     /// Asks the nodes as the commands do.
     func surveyor() async throws -> Surveyor
     /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.

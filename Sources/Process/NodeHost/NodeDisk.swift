@@ -35,7 +35,8 @@ package struct NodeDisk {
     ///
     /// - Throws: Also `CancellationError`, where the task ends before the disk is ready.
     package static func open(
-        _ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey, log: Logger
+        _ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey, among network: (any LaunchedNetwork)? = nil,
+        log: Logger
     ) throws -> NodeDisk {
         let patience = DiskPatiences(log)
         let progress = ProgressFile(directory: settings.dataDirectory, log: log)
@@ -77,7 +78,13 @@ package struct NodeDisk {
         var voteLog: VoteLog?
         // Whoever may get a seat later needs one as much as whoever has a seat.
         if settings.role == .council || chain.succession != nil {
-            voteLog = try openVoteLog(settings, store, chain, key, log, patience.votes, into: &memory)
+            let search: WitnessSearch? = network.map {
+                WitnessSearch(in: $0, genesis: chain.genesis.identity, validator: key.publicKey.address, log: log)
+            }
+            voteLog = try openVoteLog(settings, store, chain, key, search, patience.votes, into: &memory)
+            if memory.hasUnverifiedVotes {
+                log.notice("the vote log may be an earlier copy: asking the other nodes what this one has signed")
+            }
         }
         let journal = openJournal(settings, log)
         let overrides =
@@ -100,6 +107,9 @@ package struct NodeDisk {
         }
         try voteLog?.begin(era: eras.identity.genesis)
     }
+
+    /// Spares the node the questions to its peers, if it cannot have signed anything that its vote log lacks.
+    package func trustVoteLog() throws { try voteLog?.restart(with: []) }
 
     private static func limitHistory(of store: ChainStore, to blocks: Height, under rules: ChainRules, _ log: Logger)
         throws
@@ -165,20 +175,16 @@ package struct NodeDisk {
     }
 
     private static func openVoteLog(
-        _ settings: NodeConfiguration, _ store: ChainStore, _ chain: ChainSpec, _ key: NodeKey, _ log: Logger,
-        _ patience: DiskPatience<VoteLogError>, into memory: inout NodeMemory
+        _ settings: NodeConfiguration, _ store: ChainStore, _ chain: ChainSpec, _ key: NodeKey,
+        _ search: WitnessSearch?, _ patience: DiskPatience<VoteLogError>, into memory: inout NodeMemory
     ) throws -> VoteLog {
         let path = settings.dataDirectory + "/votes.log"
         let opening = try VoteLog.open(
             path: path, genesis: chain.eras.identity.genesis, validator: key.publicKey.address,
             expectedAtHead: store.hasVoteLog ? store.head.height : nil, wasRolledBack: chain.eras.latest != nil,
-            patience: patience)
+            fitsChain: { fits(store, chain.eras, logOf: $0, from: $1) }, patience: patience)
         try store.rememberVoteLog()
-        let mark = settings.dataDirectory + "/" + NodeConfiguration.neverVotedMark
-        if FileManager.default.fileExists(atPath: mark) {
-            if opening.presence == .fresh { try opening.log.restart(with: []) }
-            try SettingsFile.remove(mark)
-        }
+        try applyMarks(in: settings.dataDirectory, to: opening, search)
         memory.tornVoteBytes = Int(opening.bytesCut)
         do {
             memory.votes = try opening.records.map { try VoteRecord(rlp: $0.payload) }
@@ -189,6 +195,36 @@ package struct NodeDisk {
             memory.lacksVotes = true
             memory.silentThrough = height == VoteLog.unknownHeight ? nil : height
         }
+        if !opening.log.isVerified {
+            memory.hasUnverifiedVotes = true
+            memory.silentThrough = nil
+        }
+        if let search, memory.lacksVotes || memory.hasUnverifiedVotes {
+            memory.witnesses = search.witnesses(era: chain.eras.latest?.era ?? 0, head: store.head.height)
+        }
         return opening.log
+    }
+
+    /// False if the log has votes of an era that the chain has not reached, or has discarded those of its next height.
+    private static func fits(_ store: ChainStore, _ eras: Eras, logOf era: Hash32, from height: Height?) -> Bool {
+        guard era != eras.identity.genesis else { return height ?? 0 <= store.head.height + 1 }
+        // The node has stopped in the middle of a rollback.
+        return era == eras.genesis.genesis || eras.decisions.contains { $0.recovery.previous == era }
+    }
+
+    private static func applyMarks(in directory: String, to opening: VoteLog.Opening, _ search: WitnessSearch?) throws {
+        let neverVoted: String = "\(directory)/\(NodeConfiguration.neverVotedMark)"
+        if let mark = FileStatus(path: neverVoted) {
+            // A backup from before the first start has the mark too.
+            if opening.presence == .fresh, search?.findsSignature(inNodesStartedBefore: mark.changed) != true {
+                try opening.log.restart(with: [])
+            }
+            try SettingsFile.remove(neverVoted)
+        }
+        let current: String = "\(directory)/\(NodeConfiguration.currentVotesMark)"
+        if FileStatus(path: current) != nil {
+            try opening.log.vouch()
+            try SettingsFile.remove(current)
+        }
     }
 }

@@ -86,7 +86,8 @@ package struct RunningNode: Sendable {
 
         let origin: (any OriginConnection)? =
             genesis.fork == nil ? nil : try setup.program.connectOrigin?(settings, genesis, log)
-        let disk = try NodeDisk.open(settings, chain: genesis.reading(origin, as: .validator), key: key, log: log)
+        let disk = try NodeDisk.open(
+            settings, chain: genesis.reading(origin, as: .validator), key: key, among: neighbours, log: log)
         let chain = disk.chain.reading(origin, as: .client)
         let board = Board(chain: disk.chain, head: disk.store.head.height, faults: disk.faults)
         func pool() throws -> StoreReaderPool {

@@ -17,7 +17,7 @@ final class VoteLogWorker: Sendable {
     private struct Order: Sendable {
         enum Kind: Sendable {
             case append([VoteRecord], stored: Height)
-            /// The log begins anew with them.
+            /// They make the log whole.
             case restore([VoteRecord])
             case keepSilent(through: Height)
             /// The chain goes on in another era.
@@ -48,7 +48,7 @@ final class VoteLogWorker: Sendable {
         add(Order(kind: .append(records, stored: stored), answer: answer))
     }
 
-    /// Begins the log anew with votes that are known again; then answers, with the reason if it failed for good.
+    /// Makes the log whole with votes that are known again; then answers, with the reason if it failed for good.
     func restore(_ records: [VoteRecord], then answer: @escaping @Sendable (String?) -> Void) {
         add(Order(kind: .restore(records), answer: answer))
     }

@@ -91,6 +91,11 @@ final class File {
         return Int(end)
     }
 
+    func status() throws(FileError) -> FileStatus {
+        guard let status = FileStatus(descriptor: descriptor) else { throw failure("fstat") }
+        return status
+    }
+
     /// Up to `count` bytes from `offset`; fewer at the end of the file.
     func read(count: Int, at offset: Int) throws(FileError) -> Bytes {
         var bytes = Bytes(repeating: 0, count: count)

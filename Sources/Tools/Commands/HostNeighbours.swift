@@ -92,6 +92,11 @@ final class HostNeighbours: LaunchedNetwork {
         }?.name
     }
 
+    func databasePath(of process: LaunchedProcess) -> String? {
+        let file: String = NetworkFolder(process.network).configPath(of: process.name)
+        return (try? NodeConfiguration(file: file)).map { "\($0.dataDirectory)/chain.sqlite" }
+    }
+
     func surveyor() async throws -> Surveyor { try await own.refreshedView().surveyor() }
 
     func health(_ age: VerdictAge) async -> NetworkVerdict? { await verdicts.verdict(age) }

@@ -80,6 +80,8 @@ struct NewEra {
         eras.begin(Decision(recovery, of: chain.genesis.identity, by: launcher + members))
         for (disk, _) in disks {
             try disk.rollBack(by: eras)
+            // The record is new, so nobody has signed anything in its era.
+            try disk.trustVoteLog()
             try disk.store.close()
         }
         return head.height

@@ -117,6 +117,8 @@ extension LocalNetwork {
             where file.contents == nil && !file.name.hasSuffix(".lock") && !file.name.hasSuffix("-shm") {
                 try FileManager.default.copyItem(atPath: file.path, toPath: "\(target)/\(file.name)")
             }
+            // A twin must not ask its peers what the original has signed.
+            try SettingsFile.write([], to: "\(target)/\(NodeConfiguration.currentVotesMark)")
         }
         try await resumeAfterCopy(node)
         if case .failure(let error) = copied {

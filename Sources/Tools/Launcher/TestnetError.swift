@@ -83,8 +83,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         case .late(let node, let awaited, let after, let log):
             "\(node) did not reach \(awaited) within \(after.text)\n\(log)"
         case .silentCouncil(let nodes, let directory):
-            "no new block yet: \(nodes.joined(separator: ", ")) cannot vote after losing the vote log. All nodes are "
-                + "still running and will recover automatically; see `\(Invocation.testnet("status", in: directory))`"
+            "no new block yet: \(nodes.joined(separator: ", ")) cannot vote without a current vote log. The nodes are "
+                + "still running, and recover once all of them can reach each other; see `\(Invocation.testnet("status", in: directory))`"
         case .interrupted(let running, let directory):
             running.isEmpty
                 ? "interrupted: all nodes that this command started in \(directory) have been stopped"

@@ -17,6 +17,10 @@ public struct Accident: Sendable, Hashable {
         case lostData(machine: Int, lasting: Duration)
         /// As before, but only the vote log is gone.
         case lostVotes(machine: Int, lasting: Duration)
+        /// An operator copies the disk of one machine, whether it runs or not.
+        case backup(machine: Int)
+        /// One machine is switched off, and its disk is restored from its last `backup`. Without one, nothing happens.
+        case restoredDisk(machine: Int, lasting: Duration)
         /// The clock of one machine is set wrong by so many milliseconds.
         case clockSet(machine: Int, by: Int64)
         /// One machine stops after so many more of its actions, between two of them, and is off for a while.
@@ -58,6 +62,9 @@ extension Accident: CustomStringConvertible {
             "machine \(machine) loses its data, off for \(lasting.milliseconds.grouped) ms \(when)"
         case .lostVotes(let machine, let lasting):
             "machine \(machine) loses its vote log, off for \(lasting.milliseconds.grouped) ms \(when)"
+        case .backup(let machine): "disk of machine \(machine) copied \(when)"
+        case .restoredDisk(let machine, let lasting):
+            "machine \(machine) off for \(lasting.milliseconds.grouped) ms \(when), restarts from the copy of its disk"
         case .crash(let machine, let actions, let lasting):
             "machine \(machine) off for \(lasting.milliseconds.grouped) ms, \(actions.counted("action")) after \(time.milliseconds.grouped) ms"
         case .damagedVotes(let machine, let lasting):

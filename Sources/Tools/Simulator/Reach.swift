@@ -6,7 +6,7 @@ public enum Reach: Int, CaseIterable, Sendable {
     case conflict, fault, refusedProof, penalty, keyClash
     case catchingUp, lostVotes, recollection, standstill, wayBack, newCouncil
     case crash, tornVote, wholeVote, damagedLog, damagedBlock, clock, oneWay, partition
-    case garbledMessage, double, usurper, insistence, journal
+    case garbledMessage, double, usurper, insistence, journal, restoredDisk
 }
 
 extension Reach: CustomStringConvertible {
@@ -32,6 +32,7 @@ extension Reach: CustomStringConvertible {
         case .tornVote: "torn vote log writes"
         case .wholeVote: "votes written but never confirmed"
         case .damagedLog: "vote logs damaged"
+        case .restoredDisk: "disks restored from a backup"
         case .damagedBlock: "damaged blocks served"
         case .clock: "clock jumps"
         case .oneWay: "one-way message losses"

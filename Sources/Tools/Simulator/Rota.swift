@@ -81,7 +81,7 @@ extension SimulatedScenario {
         // Whoever forgets what it has signed needs others who know.
         let forgets = accidents.contains { accident in
             switch accident.kind {
-            case .lostData, .lostVotes, .damagedVotes: true
+            case .lostData, .lostVotes, .damagedVotes, .restoredDisk: true
             default: false
             }
         }

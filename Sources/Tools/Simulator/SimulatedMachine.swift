@@ -30,6 +30,8 @@ public struct SimulatedMachine: Sendable {
         var votes: [VoteRecord] = []
         /// Whether there is no vote log, or an empty one that stands for it.
         var lacksVotes = false
+        /// Whether the disk is a copy, whose vote log may lack later votes.
+        var hasUnverifiedVotes: Bool = false
         var tornVoteBytes: Int = 0
         /// The last height that may hold lost votes, once that is known.
         var silentThrough: Height?
@@ -68,12 +70,14 @@ public struct SimulatedMachine: Sendable {
         var disk: Disk
         var byzantine: ByzantineNode<SimulatedScheme>?
         var stakingAgent: StakingAgent?
+        var backup: Disk?
 
         init(settings: NodeSettings, disk: Disk) { (self.settings, self.disk) = (settings, disk) }
 
         init(copying other: LargeParts) {
             (settings, disk) = (other.settings, other.disk)
             (byzantine, stakingAgent) = (other.byzantine, other.stakingAgent)
+            backup = other.backup
         }
     }
 
@@ -86,6 +90,14 @@ public struct SimulatedMachine: Sendable {
         _modify {
             unshareParts()
             yield &parts.disk
+        }
+    }
+    /// An earlier copy of the disk.
+    var backup: Disk? {
+        get { parts.backup }
+        set {
+            unshareParts()
+            parts.backup = newValue
         }
     }
     /// nil while it is off.
@@ -143,13 +155,15 @@ public struct SimulatedMachine: Sendable {
     /// What became of the orders to misbehave that it was given since it was started.
     public var injectionReports: [InjectionReport] { byzantine?.injectionReports ?? [] }
 
-    mutating func boot() {
+    mutating func boot(among witnesses: Witnesses = .init()) {
         life += 1
         timers = [:]
         var memory = NodeMemory(
             tail: disk.store.tail, votes: disk.votes, lacksVotes: disk.lacksVotes,
             silentThrough: disk.silentThrough, faults: disk.faults, frozen: disk.frozen)
         memory.councils = disk.councils(since: settings.chain.genesis)
+        memory.hasUnverifiedVotes = disk.hasUnverifiedVotes
+        memory.witnesses = witnesses
         memory.followed = disk.followed.last
         memory.archive = disk.archive
         memory.proofs = disk.proofs

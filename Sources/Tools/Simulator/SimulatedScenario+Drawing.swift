@@ -58,6 +58,14 @@ extension SimulatedScenario {
             (scenario.loss, scenario.accidents) = (0, [scenario.drawLoss(&generator)])
             return scenario
         }
+        // A generator of its own keeps the scenarios of the other seeds as they are.
+        var restoring: SeededGenerator = .init(seed: seed.value ^ 0xbac_c0b)
+        if restoring.chance(8) {
+            let machine: Int = Int(restoring.pick(0...UInt64(scenario.council - 1)))
+            scenario.loss = 0
+            scenario.accidents = scenario.drawRestore(of: machine, &restoring)
+            return scenario
+        }
         switch generator.pick(0...9) {
         case 0, 1: scenario.injections = scenario.drawInjections(&generator)
         case 2, 3:
@@ -110,6 +118,18 @@ extension SimulatedScenario {
             .damagedVotes(machine: machine, lasting: lasting),
         ])
         return Accident(kind, at: time)
+    }
+
+    /// A backup of a machine's disk, and its restoration later in the safety phase.
+    package func drawRestore(of machine: Int, _ generator: inout SeededGenerator) -> [Accident] {
+        let restored: UInt64 = generator.pick(100...UInt64(safetyPhase.milliseconds))
+        // A recent copy is of the height that is still open, and an old one lacks blocks too.
+        let age: UInt64 = generator.pick(1...min(restored, generator.oneOf([50, 500, restored])))
+        let lasting: Duration = .milliseconds(generator.oneOf([1, 50, 2_000]))
+        return [
+            Accident(.backup(machine: machine), at: .milliseconds(restored - age)),
+            Accident(.restoredDisk(machine: machine, lasting: lasting), at: .milliseconds(restored)),
+        ]
     }
 
     private func drawDamage(_ generator: inout SeededGenerator) -> Accident {

@@ -31,9 +31,11 @@ extension World {
         case .build(let request, let round, let executor): build(request, round: round, by: executor, at: index)
         case .persist(let records): persist(records, at: index)
         case .restoreVotes(let records):
-            machines[index].disk.votes = records
+            machines[index].disk.votes += records
+            machines[index].disk.hasUnverifiedVotes = false
             (machines[index].disk.lacksVotes, machines[index].disk.silentThrough) = (false, nil)
-        case .keepSilent(let height): machines[index].disk.silentThrough = height
+        case .keepSilent(let height):
+            if !machines[index].disk.hasUnverifiedVotes { machines[index].disk.silentThrough = height }
         case .sign(let vote): sign(vote, at: index)
         case .attest(let statement, let numbers):
             send(.evidence(.attestation(machines[index].signed(statement))), to: numbers, from: index)

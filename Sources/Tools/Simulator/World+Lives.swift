@@ -10,7 +10,7 @@ extension World {
     mutating func boot(_ index: Int) {
         guard machines[index].node == nil else { return }
         milestones += 1
-        machines[index].boot()
+        machines[index].boot(among: machines[index].disk.hasUnverifiedVotes ? witnesses(of: index) : .init())
         startStakingAgent(at: index)
         corrupt([index])
         (machines[index].ledgerFree, machines[index].voteLogFree) = (now, now)
@@ -68,6 +68,8 @@ extension World {
         case .lostVotes(let machine, let lasting):
             guard loseDisk(of: machine, lasting: lasting) else { return }
             machines[machine].disk.loseVotes()
+        case .backup(let machine): machines[machine].backup = machines[machine].disk
+        case .restoredDisk(let machine, let lasting): restoreDisk(of: machine, lasting: lasting)
         case .damagedVotes(let machine, let lasting):
             if loseDisk(of: machine, lasting: lasting) { flipBit(at: machine) }
         case .crash(let machine, let actions, let lasting):
@@ -134,6 +136,34 @@ extension World {
         return true
     }
 
+    private mutating func restoreDisk(of index: Int, lasting: Duration) {
+        guard let backup = machines[index].backup, loseDisk(of: index, lasting: lasting) else { return }
+        count(.restoredDisk)
+        machines[index].disk = backup
+        machines[index].disk.hasUnverifiedVotes = true
+        machines[index].disk.silentThrough = nil
+        releaseDeposits(of: index)
+    }
+
+    /// What a restored validator reads from the other disks of a network that runs on one computer.
+    private func witnesses(of index: Int) -> Witnesses {
+        var found: Witnesses = .init()
+        found.hasReadDisks = true
+        let own: Address = machines[index].address
+        var longest: (era: UInt64, head: Height) = machines[index].disk.end
+        for other in machines.prefix(scenario.council + scenario.rangers) where other.address != own {
+            guard !other.isOn || other.index >= scenario.council else { continue }
+            if other.isOn { found.runningRangers.append(other.address) } else { found.stopped.append(other.address) }
+            found.votes += other.disk.archive.filter { $0.validator == own }
+            guard other.disk.end > longest else { continue }
+            longest = other.disk.end
+            found.longestChain = .init(
+                holder: other.address, era: longest.era, height: longest.head,
+                lastBlocks: other.disk.blocks.suffix(Witnesses.LongestChain.blocksMax))
+        }
+        return found
+    }
+
     // MARK: Liars
 
     /// Everybody whom the scenario makes lie may be accused, and nobody else.
@@ -155,4 +185,8 @@ extension World {
             machines.first { $0.address == address }?.name ?? ""
         }
     }
+}
+
+extension SimulatedMachine.Disk {
+    fileprivate var end: (era: UInt64, head: Height) { (eras.latest?.era ?? 0, store.tail.height) }
 }

@@ -161,8 +161,8 @@ extension Diagnosis {
             return "Halted: \(names.listing): \(why.printable(atMost: 300))\(why.hasSuffix(".") ? "" : ".")"
                 + (alike[0].remedy == nil ? "" : " Fix that, then run \(commands).")
         case .votesLost:
-            return "Not voting: \(names.listing). The vote log was lost, so voting resumes after every other validator "
-                + "has reported the votes that it has seen."
+            return "Not voting: \(names.listing). The vote log is lost or may be out of date. Voting resumes once the "
+                + "other nodes have supplied the earlier votes and blocks, so start any that are stopped or paused."
         case .cutOff(let refusal):
             if let other = survey.nodes.filter({ names.contains($0.name) }).compactMap(bannedBy).first {
                 return "Banned for a minute for a protocol violation: \(names.listing) (see `firetower logs \(other)`)."

@@ -251,7 +251,7 @@ package struct Diagnosis: Sendable {
             view.records = node.records.filter { $0.key.height == (head ?? 0) + 1 }
             view.blocksLackingBlobs = status.unavailableBlobs.map { ($0.height, $0.block) }
             let isHalted: Bool = status.haltedBecause != nil || view.hasHalted
-            view.inability = isHalted ? "halted" : status.silentThrough != nil ? "lost its vote log" : nil
+            view.inability = isHalted ? "halted" : status.silentThrough != nil ? "has no current vote log" : nil
             return view
         }
     }

@@ -30,7 +30,7 @@ extension WatchReport: JSONDocument {
         fields.defaulted("pendingEvidence", \.pendingEvidence, .quantity, "Proposals and proofs still being checked.")
         fields.nullable(
             "silentThrough", \.silentThrough, .quantity,
-            "If this validator has lost its vote log, the last height at which it does not vote.")
+            "If this validator's vote log is lost or may be out of date, the last height at which it does not vote.")
         fields.defaulted(
             "silentUntilHeard", \.silentUntilHeard, .array(.address),
             "It votes again as soon as these validators have reported its earlier votes.")

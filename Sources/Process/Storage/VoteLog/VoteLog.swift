@@ -47,6 +47,10 @@ public final class VoteLog {
 
     public static let unknownHeight: Height = .max
 
+    /// Whether this is known to be the file that the validator last wrote. A copy may lack later votes, and its
+    /// `silentThrough` may be too low. It stays unverified, also over a restart of the node, until `restart` or `vouch`.
+    public private(set) var isVerified: Bool
+
     /// How many times the log has waited for the medium; directory syncs included.
     public private(set) var syncCount = 0
 
@@ -59,6 +63,7 @@ public final class VoteLog {
     private let path: String
     private var header: VoteLogFormat.Header
     private let lock: File
+    private let stamp: VoteLogStamp
 
     /// Lets this process open the file again while the log is still referenced. Nothing may be written afterwards.
     package func unlock() { lock.unlock() }
@@ -73,9 +78,11 @@ public final class VoteLog {
 
     private init(
         path: String, header: VoteLogFormat.Header, lock: File, file: File, contents: VoteLogFormat.Contents,
-        patience: DiskPatience<VoteLogError>?
+        stamp: VoteLogStamp, isVerified: Bool, patience: DiskPatience<VoteLogError>?
     ) {
         self.path = path
+        self.stamp = stamp
+        self.isVerified = isVerified
         diskPatience = patience
         self.header = header
         self.lock = lock
@@ -97,14 +104,18 @@ public final class VoteLog {
     ///   height after it, where the lost votes may be.
     /// - Parameter wasRolledBack: Whether the chain has gone on from a block of its past. A log of another era is then one
     ///   that the chain has left, and nothing was signed in this one yet: the log begins anew.
+    /// - Parameter fitsChain: Whether the chain is as recent as a log of this era whose records begin at this height. If it
+    ///   is not, the database is an earlier copy, and the log counts as unverified too.
     /// - Parameter patience: Waits, once the log is open, where the disk refuses for now; without it that is an error.
     public static func open(
         path: String, genesis: Hash32, validator: Address, expectedAtHead: Height?, wasRolledBack: Bool = false,
+        fitsChain: (_ era: Hash32, _ firstHeight: Height?) -> Bool = { _, _ in true },
         patience: DiskPatience<VoteLogError>? = nil
     ) throws(VoteLogError) -> Opening {
         do {
             let lock = try File(path + ".lock", .any)
             guard try lock.lock() else { throw VoteLogError.inUse(path: path) }
+            let stamp: VoteLogStamp = try .init(ofLog: path, lock: lock)
             guard File.exists(path) else {
                 let silentThrough = expectedAtHead.map { $0 &+ 1 } ?? Self.unknownHeight
                 let header = VoteLogFormat.Header(
@@ -114,7 +125,9 @@ public final class VoteLog {
                 try File.rename(file.path, to: path)
                 try File.syncDirectory(of: path)
                 let log = VoteLog(
-                    path: path, header: header, lock: lock, file: file, contents: contents, patience: patience)
+                    path: path, header: header, lock: lock, file: file, contents: contents, stamp: stamp,
+                    isVerified: true, patience: patience)
+                try log.renewStamp()
                 log.syncCount = Self.syncsOfReplacing
                 return Opening(
                     log: log, presence: expectedAtHead == nil ? .fresh : .missingButExpected, records: [],
@@ -122,15 +135,15 @@ public final class VoteLog {
             }
             return try openExisting(
                 path: path, genesis: genesis, validator: validator, wasRolledBack: wasRolledBack, lock: lock,
-                patience: patience)
+                stamp: stamp, fitsChain: fitsChain, patience: patience)
         } catch {
             throw VoteLogError(any: error)
         }
     }
 
     private static func openExisting(
-        path: String, genesis: Hash32, validator: Address, wasRolledBack: Bool, lock: File,
-        patience: DiskPatience<VoteLogError>?
+        path: String, genesis: Hash32, validator: Address, wasRolledBack: Bool, lock: File, stamp: VoteLogStamp,
+        fitsChain: (Hash32, Height?) -> Bool, patience: DiskPatience<VoteLogError>?
     ) throws -> Opening {
         let file = try File(path, .existing)
         let found = try file.byteCount()
@@ -151,8 +164,11 @@ public final class VoteLog {
                 found: "chain \(header.genesis.short) validator \(header.validator)")
         }
         let contents = try read(bytes, path: path)
+        let isVerified: Bool = try stamp.matches(file) && fitsChain(header.genesis, contents.records.first?.height)
+        if !isVerified { try stamp.erase() }
         let log = VoteLog(
-            path: path, header: header, lock: lock, file: file, contents: contents, patience: patience)
+            path: path, header: header, lock: lock, file: file, contents: contents, stamp: stamp,
+            isVerified: isVerified, patience: patience)
         guard header.genesis == genesis else {
             try log.begin(era: genesis)
             return Opening(log: log, presence: .existing, records: [], bytesCut: 0)
@@ -162,6 +178,7 @@ public final class VoteLog {
             try file.sync()
             log.syncCount += 1
         }
+        try log.renewStamp()
         return Opening(
             log: log, presence: .existing, records: contents.records, bytesCut: found - contents.end)
     }
@@ -211,6 +228,12 @@ public final class VoteLog {
         // After a failed sync the system may have dropped the bytes and forgotten that they were dirty: another sync
         // of the same file would succeed and mean nothing.
         do throws(FileError) { try file.sync() } catch { throw doubted(error) }
+        // After the sync, so that no loss of power leaves the stamp ahead of the log.
+        do throws(FileError) { try renewStamp() } catch { throw doubted(error) }
+    }
+
+    private func renewStamp() throws(FileError) {
+        if isVerified { try stamp.record(file) }
     }
 
     /// Notes that this file is not to be trusted behind `byteCount`: the next record goes into a new one.
@@ -239,13 +262,19 @@ public final class VoteLog {
 
     /// Goes on in a new file that has all records but those that go.
     private func rewrite(without goes: (Height, _ payloadBytes: Int) -> Bool) throws(VoteLogError) {
+        try replace(header, storedRecords().filter { !goes($0.height, $0.payload.count) })
+        // Under load this happens every few seconds, so a loss of power would mostly find the stamp of an earlier file.
+        do throws(FileError) { try stamp.sync() } catch { throw VoteLogError(error) }
+    }
+
+    private func storedRecords() throws(VoteLogError) -> [Record] {
         let bytes: Bytes
         do { bytes = try file.read(count: byteCount, at: 0) } catch { throw VoteLogError(error) }
         let contents = try Self.read(bytes, path: path)
         guard contents.end == byteCount else {
             throw .damaged(path: path, offset: contents.end, reason: "records that had been synced to disk are missing")
         }
-        try replace(header, contents.records.filter { !goes($0.height, $0.payload.count) })
+        return contents.records
     }
 
     /// Goes on in a new file with `header` and `kept`.
@@ -260,6 +289,7 @@ public final class VoteLog {
             try File.rename(next.path, to: path)
             // Until the directory is synced, which of the two files comes back after a crash is not known.
             isInDoubt = true
+            if isVerified { try stamp.record(next) }
             try File.syncDirectory(of: path)
             isInDoubt = false
             (self.header, file) = (header, next)
@@ -272,13 +302,23 @@ public final class VoteLog {
         }
     }
 
-    /// Begins anew with what is known again of lost votes: from here on the log is whole.
+    /// Adds what is known again of lost votes to the records: from here on the log is whole.
     ///
-    /// A crash at any moment leaves the silent log or the whole one.
+    /// A crash at any moment leaves a log that is silent or unverified, or the whole one.
     public func restart(with records: [Record]) throws(VoteLogError) {
         var whole = header
         whole.silentThrough = 0
-        try patience.insist { () throws(VoteLogError) in try replace(whole, records) }
+        try patience.insist { () throws(VoteLogError) in try replace(whole, storedRecords() + records) }
+        try vouch()
+    }
+
+    /// Declares that the validator has signed nothing since this file was written.
+    public func vouch() throws(VoteLogError) {
+        guard !isVerified else { return }
+        isVerified = true
+        try patience.insist { () throws(VoteLogError) in
+            do throws(FileError) { try renewStamp() } catch { throw VoteLogError(error) }
+        }
     }
 
     /// The chain goes on in another era, in which nothing was signed yet: unless votes are lost, for then this may not be
@@ -302,15 +342,18 @@ public final class VoteLog {
         (byteCount, sizes) = (VoteLogFormat.headerBytes, [])
         try file.write(header.bytes, at: 0)
         self.header = header
+        try renewStamp()
     }
 
-    /// Goes on without records and remembers that lost ones may be as high as `height`.
+    /// Remembers that lost records may be as high as `height`.
     ///
     /// A crash at any moment leaves the log as it was or as it shall be.
     public func keepSilent(through height: Height) throws(VoteLogError) {
+        // An unverified log asks again at each start.
+        guard isVerified else { return }
         var silent = header
         silent.silentThrough = height
-        try patience.insist { () throws(VoteLogError) in try replace(silent, []) }
+        try patience.insist { () throws(VoteLogError) in try replace(silent, storedRecords()) }
     }
 
     private static let syncsOfReplacing = 2

@@ -195,7 +195,8 @@ struct Kubernetes {
             "automountServiceAccountToken": false, "enableServiceLinks": false,
             "securityContext": [
                 "runAsNonRoot": true, "runAsUser": Self.user, "runAsGroup": Self.user, "fsGroup": Self.user,
-                "seccompProfile": ["type": "RuntimeDefault"],
+                // A change of its owner at each start would make the vote log look like a copy.
+                "fsGroupChangePolicy": "OnRootMismatch", "seccompProfile": ["type": "RuntimeDefault"],
             ],
             // Two members on one machine would fall with it.
             "topologySpreadConstraints": [

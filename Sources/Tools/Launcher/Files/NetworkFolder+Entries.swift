@@ -69,7 +69,7 @@ extension NetworkFolder {
             ListedEntry.files(journals.flatMap { [$0, "\($0).new", "\($0).lock"] }),
             ListedEntry.files(
                 NodeConfiguration.neverVotedMark, "progress", "replay.rlp", "requests.rlp", "injections.rlp",
-                "gas-price"),
+                "gas-price", "votes.log.stamp", NodeConfiguration.currentVotesMark),
             ListedEntry.directory("snapshots", ListedEntry.files("%")), features.data)
     }
 
