@@ -44,6 +44,7 @@ public struct SimulatedMachine: Sendable {
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []
         var sidecars: SimulatedSidecarStore = .init()
+        var history: SimulatedHistory = .init()
         /// The overrides that have been pending in this era.
         var overrides: [Override] = []
         /// What the latest rollback has kept, until blocks include it.
@@ -253,6 +254,7 @@ extension SimulatedMachine.Disk {
         store.tail = ChainHead(block.block, certificate: block.certificate)
         blocks.append(block)
         store.blockCount = blocks.count
+        history.advance(toEndOf: blocks)
         safe.append((safeFrom, store))
         // As votes are kept by the file, they go by many at once.
         if store.tail.height > Self.voteHeightsKept, votes.count > Self.votesBeforeSweeping {

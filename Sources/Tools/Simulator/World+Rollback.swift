@@ -97,6 +97,10 @@ extension World {
         let height = machines[index].disk.eras.lastShared(with: eras, head: blocks.lastHeight) {
             hash(at: $0, of: index)
         }
+        guard height >= machines[index].disk.history.prunedHeight else {
+            return oracle.report(.unrecovered("\(name(index)) has pruned block \(height), and cannot roll back to it"))
+        }
+        machines[index].disk.history.rollBack(to: height)
         oracle.heed(eras)
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
         let filter: ReplayFilter = machines[index].node?.replayFilter(for: eras) ?? .none

@@ -1,3 +1,4 @@
+import Chain
 import Primitives
 
 /// What else happens while colluders attack a network, and while it recovers.
@@ -41,6 +42,12 @@ struct ColluderEvents {
     private(set) var load: PaymentLoad?
     private(set) var hasCheatCodes: Bool = false
     private(set) var minesOnDemand: Bool = false
+    /// Whether each side of a partition ends with as many pending cheat codes as a node takes.
+    private(set) var floodsCheatCodes: Bool = false
+    /// Whether somebody asks for a rollback while twins run, and again before their fork is proven.
+    private(set) var triesRollback: Bool = false
+    /// As `--prune-history`.
+    private(set) var historyLimit: Height?
     /// How many blocks are mined at once before the attack.
     private(set) var commonRun: UInt64?
     /// By side. After an invalid block, its signers are the first side.
@@ -57,6 +64,9 @@ struct ColluderEvents {
         load = generator.chance(70) ? PaymentLoad(drawnBy: &generator) : nil
         hasCheatCodes = generator.chance(40)
         minesOnDemand = attack == .partition && generator.chance(30)
+        floodsCheatCodes = attack == .partition && generator.chance(20)
+        triesRollback = attack == .partition && generator.chance(25)
+        historyLimit = generator.chance(35) ? generator.oneOf([2, 4]) : nil
         commonRun = generator.chance(15) ? generator.oneOf([100, 1_000]) : nil
         let branches: Int = attack == .partition ? 2 : attack == .invalidBlock ? 1 : 0
         runs = (0..<2).map { side in
@@ -75,7 +85,7 @@ struct ColluderEvents {
     private static func outage(
         for attack: ColluderPlan.Attack, validators: [String], drawnBy generator: inout SeededGenerator
     ) -> Outage {
-        let kind: Outage.Kind = generator.oneOf([.pause, .crash])
+        let kind: Outage.Kind = generator.oneOf(Outage.Kind.allCases)
         // An absent node would change what an injection achieves. A validator with a restored disk is silent until it
         // has heard from its peers, so it would change what a partition achieves too.
         let first: [Phase] = kind == .restoredDisk ? [.preparation] : attack == .partition ? [.attack] : []
@@ -92,11 +102,15 @@ struct ColluderEvents {
     }
 
     /// Whether the chain must accept cheat codes.
-    var needsOverrides: Bool { hasCheatCodes || minesOnDemand || commonRun != nil || runs.contains { $0 != nil } }
+    var needsOverrides: Bool {
+        hasCheatCodes || floodsCheatCodes || minesOnDemand || commonRun != nil || runs.contains { $0 != nil }
+    }
 
     var summary: [String] {
         var parts: [String?] = [
             load.map { "\($0)" }, hasCheatCodes ? "cheat codes" : nil, minesOnDemand ? "blocks on demand" : nil,
+            floodsCheatCodes ? "full queues of cheat codes" : nil, triesRollback ? "a rollback is tried" : nil,
+            historyLimit.map { "a history of \($0) blocks" },
             earlyRollback.map { "a rollback of \($0.counted("block")) before" },
             commonRun.map { "a run of \($0.grouped) before" },
         ]

@@ -71,6 +71,7 @@ extension ColluderSimulation {
     /// A confirmed cheat code is applied once, unless it was on the losing branch.
     mutating func auditCheatCodes() {
         let applied: [Override] = witness.chain.flatMap(\.block.extension.cheats.overrides)
+        if Set(applied).count < applied.count { reportLoss("a cheat code is applied twice") }
         for side in 0..<2 {
             guard let gift = gifts[side], confirmations.overrides.contains(gift) else { continue }
             let isLost: Bool = plan.preferred.map { $0 != ColluderPlan.rangers[side] } ?? false

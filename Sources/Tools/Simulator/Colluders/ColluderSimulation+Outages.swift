@@ -13,9 +13,14 @@ struct OutageSchedule {
     fileprivate var crashes: [(machine: Int, life: Int)] = []
     /// The machines that restart by themselves.
     fileprivate var restarting: [Int] = []
-    fileprivate var copies: [String: SimulatedMachine.Disk] = [:]
+    private let nodes: [String]
 
-    init(_ outages: [ColluderEvents.Outage]) { later = outages }
+    init(_ outages: [ColluderEvents.Outage]) {
+        later = outages
+        nodes = outages.map(\.node)
+    }
+
+    func concerns(_ node: String) -> Bool { nodes.contains(node) }
 
     /// Whether all outages of the phases so far have ended. An idle node may never get to its crash.
     var isOver: Bool { due.isEmpty && pauses.isEmpty && restarting.isEmpty }
@@ -32,7 +37,7 @@ extension ColluderSimulation {
     mutating func begin(_ phase: ColluderEvents.Phase) {
         lab.world.record("now \(phase.rawValue)")
         for outage in outages.later where outage.kind == .restoredDisk && outage.copyPhase == phase {
-            outages.copies[outage.node] = machine(outage.node).disk
+            lab.world.befall(.backup(machine: lab.index(of: outage.node)))
         }
         if phase == .recovery {
             count("node paused from heal until after the recovery", outages.pauses.count)
@@ -74,12 +79,11 @@ extension ColluderSimulation {
             lab.world.befall(.crash(machine: index, actions: outage.actions, lasting: outage.lasting))
             outages.crashes.append((index, lab.world.machines[index].life))
         case .restoredDisk:
-            guard let copy = outages.copies[outage.node] else { preconditionFailure("the copy precedes the restore") }
             count(outage.kind)
-            if copy.eras != lab.world.machines[index].disk.eras { count("restored disk of an earlier era") }
-            lab.world.powerOff(index)
-            lab.world.machines[index].disk = copy
-            lab.world.agenda.plan(.restart(machine: index), at: lab.world.now + outage.lasting)
+            if machine(outage.node).backup?.eras != machine(outage.node).disk.eras {
+                count("restored disk of an earlier era")
+            }
+            lab.world.befall(.restoredDisk(machine: index, lasting: outage.lasting))
             confirmations.forget(machine: index)
             outages.restarting.append(index)
         }

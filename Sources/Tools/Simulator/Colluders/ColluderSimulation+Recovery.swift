@@ -58,21 +58,13 @@ extension ColluderSimulation {
             do {
                 let order: LabRun.RollbackOrder = try lab.recovery(
                     keepingValidators: keepsValidators, preferring: plan.preferred)
-                if let record = try submit(order) { return record }
+                if let record = submit(try lab.decision(for: order), to: order.machine) { return record }
             } catch {
                 fail("the recovery was refused: \(error.reason)")
             }
         }
         fail("the fault is no longer proven: \(lab.diagnosis.text)")
         return nil
-    }
-
-    /// Nil if the node has not stored the record.
-    private mutating func submit(_ order: LabRun.RollbackOrder) throws(LabRun.RollbackRefusal) -> RecoveryRecord? {
-        let decision: Decision = try lab.decision(for: order)
-        lab.world.record("\(lab.world.name(order.machine)) rolls the chain back to block \(order.height)")
-        lab.world.deliver(.decided(decision), to: order.machine)
-        return lab.world.machines[order.machine].disk.eras.latest == decision.recovery ? decision.recovery : nil
     }
 
     /// `rollback --keep-transactions` through a node that has followed the recovery.
@@ -83,18 +75,9 @@ extension ColluderSimulation {
             $0.node?.eras.latest == record && $0.node?.isRollingBack == false && $0.chain.lastHeight >= record.height
         }
         guard let leader = followers.max(by: { $0.chain.lastHeight < $1.chain.lastHeight }) else { return nil }
-        let height: Height = leader.chain.dropLast(blocks).last?.block.lastHeight ?? 0
-        let wasReplaying: Bool = isReplaying
-        do {
-            guard let next = try submit(.init(height: height, machine: leader.index, keepsTransactions: true)) else {
-                return nil
-            }
-            count("rollback \(wasReplaying ? "during the replay" : "after the recovery")")
-            if height < record.height { count("rollback below the recovery") }
-            return next
-        } catch {
-            fail("the rollback was refused: \(error.reason)")
-            return nil
-        }
+        guard let next = rollBack(blocks: blocks, at: leader.index) else { return nil }
+        count("rollback \(isReplaying ? "during the replay" : "after the recovery")")
+        if next.height < record.height { count("rollback below the recovery") }
+        return next
     }
 }

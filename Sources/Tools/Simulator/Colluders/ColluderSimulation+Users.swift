@@ -11,7 +11,9 @@ extension ColluderSimulation {
 
     var hasPaid: Bool { clients.allSatisfy { $0.isDone(in: lab.world) } }
 
-    func hasMined(at index: Int) -> Bool { lab.world.machines[index].node?.pendingOverrides.isEmpty ?? false }
+    func hasMined(at index: Int) -> Bool {
+        lab.world.machines[index].node?.pendingOverrides.contains(where: \.isMining) == false
+    }
 
     /// The history of the chain before the attack.
     mutating func prepare() {
@@ -22,7 +24,9 @@ extension ColluderSimulation {
             clients = [PayingClient(machines: lab.indices, witness: ranger, sequences: [PaymentLoad.common])]
             if !pass(until: \.hasPaid) { return fail("the payments before the attack were not confirmed") }
             stopUsers()
-            let height: Height = lab.world.machines[ranger].chain.dropLast(blocks).last?.block.lastHeight ?? 0
+            let height: Height = max(
+                lab.world.machines[ranger].chain.dropLast(blocks).last?.block.lastHeight ?? 0,
+                lab.indices.map { lab.world.machines[$0].disk.history.window.oldest }.max() ?? 0)
             let order: LabRun.RollbackOrder = .init(height: height, machine: ranger, keepsTransactions: true)
             if let refusal = lab.rollBack(order, 0) { return fail(refusal) }
             count("rollback before the attack")
@@ -65,6 +69,16 @@ extension ColluderSimulation {
         {
             lab.world.submit([Self.oneBlock], to: index)
         }
+    }
+
+    /// Together, the sides then have more pending cheat codes than a node takes from its clients.
+    mutating func floodCheatCodes(at machines: [Int]) {
+        guard plan.events.floodsCheatCodes else { return }
+        let change: Override.Change = .addedBalance(SimulatedNetwork.address("flooded"), 1)
+        for index in machines {
+            while lab.world.submit([change], to: index) != nil {}
+        }
+        count("heal with full queues of cheat codes")
     }
 
     /// Requests the side's run, if it has one and this is its time.

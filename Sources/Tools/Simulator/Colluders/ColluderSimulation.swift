@@ -52,6 +52,7 @@ struct ColluderSimulation {
         outages = OutageSchedule(plan.events.outages)
         lab.world.keepsTrace = keepsTrace
         lab.world.keepsNotes = false
+        for index in lab.indices { lab.world.machines[index].disk.history.window.limit = plan.events.historyLimit }
     }
 
     func machine(_ name: String) -> SimulatedMachine { lab.world.machines[lab.index(of: name)] }
@@ -71,6 +72,7 @@ struct ColluderSimulation {
 
     private mutating func step() {
         sendRequests()
+        reviewHistories()
         for _ in 0..<Self.ticksPerStep { lab.advance() }
         for index in lab.indices { confirmations.read(lab.world.machines[index]) }
         runOutages()
@@ -173,9 +175,14 @@ struct ColluderSimulation {
             for side in 0..<2 { mineRun(of: side, at: rangers[side], isEarly: false) }
             pass(atMost: Self.loadTimeout) { rangers.allSatisfy($0.hasMined) }
         }
-        begin(.heal)
+        if plan.events.triesRollback { tryRollback("while twins run") }
+        floodCheatCodes(at: rangers)
         perform(.heal)
+        let hasBranches: Bool = lab.diagnosis.branches != nil
         countFork(between: rangers)
+        if plan.events.triesRollback, hasBranches { tryRollback("before the fork is proven") }
+        begin(.heal)
+        awaitHeal()
         return lab.world.oracle.fork != nil
     }
 
@@ -190,6 +197,11 @@ struct ColluderSimulation {
         if plan.events.minesOnDemand { count("fork with blocks on demand") }
         if lab.world.oracle.eras.latest != nil { count("fork after a rollback") }
         if branches.allSatisfy({ $0.count >= 1_000 }) { count("fork 1,000 blocks deep") }
+        if let limit = plan.events.historyLimit,
+            branches.contains(where: { $0.count > Int(limit) + SimulatedHistory.margin })
+        {
+            count("fork deeper than the history")
+        }
         let runs: Int = branches.count { $0.contains { $0.block.extension.runLength > 0 } }
         if runs > 0 { count("fork with a run on \(runs == 1 ? "one branch" : "both branches")") }
     }
