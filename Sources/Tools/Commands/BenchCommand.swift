@@ -19,7 +19,7 @@ struct BenchCommand: AsyncParsableCommand {
     var duration: DurationArgument = DurationArgument(.seconds(60))
     @Option(help: "The number of transfers to send one at a time to measure latency.")
     var probes = 300
-    @Option(help: ArgumentHelp("The JSON-RPC port of the first node.", valueName: "port"))
+    @Option(help: ArgumentHelp("The JSON-RPC port of the first node; 0 selects free ports.", valueName: "port"))
     var basePort = Bench.basePortDefault
     @Option(
         name: .customLong("dir"),
@@ -42,8 +42,9 @@ struct BenchCommand: AsyncParsableCommand {
                 "--accounts: expected \(Bench.accountsMin.grouped) to \(LoadOptions.transactionsMax.grouped), "
                     + "found \(accounts)")
         }
-        guard (1024...TestnetManifest.basePortMax).contains(basePort) else {
-            throw ValidationError("--base-port: expected 1024 to \(TestnetManifest.basePortMax), found \(basePort)")
+        guard basePort == 0 || (1024...TestnetManifest.basePortMax).contains(basePort) else {
+            throw ValidationError(
+                "--base-port: expected 0, or 1024 to \(TestnetManifest.basePortMax), found \(basePort)")
         }
     }
 

@@ -30,11 +30,12 @@ struct DemoCommand: CheckCommand {
             "\(FileManager.default.temporaryDirectory.path)/firetower-demo-\(UUID().uuidString.prefix(8))")
         let (executable, port, keep) = (try program.path(), basePort, keep)
         let narrator = DemoNarrator(waitsBeforeSteps: step)
+        let network: TemporaryNetwork = try await .init(watching: folder, ending: keep ? .leave : .remove)
         try await untilInterrupted { () -> Result<Void, any Error> in
             var outcome = Result<Void, any Error>.success(())
             do {
                 try await story.run(
-                    Demo.Stage(folder: folder, executable: executable, basePort: port, narrator: narrator))
+                    Demo.Stage(network: network, executable: executable, basePort: port, narrator: narrator))
                 if !keep, DemoNarrator.isInteractive {
                     await narrator.waitUntilDismissed(from: try LocalNetwork(folder))
                 }
@@ -46,9 +47,8 @@ struct DemoCommand: CheckCommand {
                     outcome = .failure(Verdict.no)
                 }
             }
-            // Ctrl-C does not cancel a separate task, so the cleanup always completes.
-            let cleanup = await Task { try await Self.end(folder, keep: keep) }.result
-            return cleanup.flatMap { outcome }
+            do { try await Self.finish(network, keep: keep) } catch { return .failure(error) }
+            return outcome
         }.get()
         return .yes
     }
@@ -60,13 +60,15 @@ struct DemoCommand: CheckCommand {
         say("\nRun one with `\(Invocation.testnet("demo NAME"))`. Add --step to wait for Enter before each step.")
     }
 
-    private static func end(_ folder: NetworkFolder, keep: Bool) async throws {
+    private static func finish(_ network: TemporaryNetwork, keep: Bool) async throws {
+        let folder: NetworkFolder = network.folder
         // The network may never have started, or the user may have removed it from another terminal.
-        guard FileManager.default.fileExists(atPath: folder.path) else { return }
+        let exists: Bool = FileManager.default.fileExists(atPath: folder.path)
+        let kept: [String] = try await network.finish(keep ? .leave : .remove)
+        guard exists else { return }
         if keep {
             say("The network is still running. To stop and remove it: \(Invocation.testnet("reset", in: folder.path))")
         } else {
-            let kept: [String] = try await folder.reset()
             say("The demo network was stopped and removed.")
             if !kept.isEmpty { say("\(folder.path) still has \(kept.joined(separator: ", ")).") }
         }

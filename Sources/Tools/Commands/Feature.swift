@@ -143,10 +143,12 @@ package struct FeatureCommand: Sendable {
 package struct Demo: Sendable {
     /// Where and how a demo starts its network. The command removes the network afterwards.
     package struct Stage: Sendable {
-        package let folder: NetworkFolder
+        package let network: TemporaryNetwork
         package let executable: String
         package let basePort: Int
         package let narrator: DemoNarrator
+
+        package var folder: NetworkFolder { network.folder }
     }
 
     let name: String

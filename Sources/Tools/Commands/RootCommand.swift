@@ -102,11 +102,11 @@ package struct RootCommand: AsyncParsableCommand {
             try LaunchHandshake.awaitLauncher()
             if arguments.count == 3, arguments.starts(with: ["run", "--config"]), arguments[2].hasPrefix("/") {
                 try await RunCommand.run(configuredBy: arguments[2])
-            } else if arguments.count == 4, arguments[0] == TemporaryNetwork.watchdogCommand,
-                let id = Int32(arguments[1])
+            } else if arguments.count == 5, arguments[0] == Watchdog.command, let id = Int32(arguments[1]),
+                let ending = TemporaryNetwork.Ending(rawValue: arguments[3])
             {
-                try await TemporaryNetwork(NetworkFolder(arguments[3]))
-                    .remove(after: ProcessIdentity(id: id, started: arguments[2]))
+                try await Watchdog.run(
+                    after: ProcessIdentity(id: id, started: arguments[2]), ending, NetworkFolder(arguments[4]))
             } else {
                 return false
             }

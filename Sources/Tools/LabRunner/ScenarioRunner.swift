@@ -42,20 +42,19 @@ public struct ScenarioRunner: Sendable {
         keeps: Bool = false, report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> Outcome {
         if let problem = scenario.problem { throw .operation(scenario.name, reason: problem.description) }
-        guard !System.exists(directory) else { throw .notOurs(directory: directory) }
+        let ending: TemporaryNetwork.Ending = keeps ? .stop : .remove
+        let temporary: TemporaryNetwork = try await .init(watching: NetworkFolder(directory), ending: ending)
         let begin = ContinuousClock.now
-        let folder = NetworkFolder(directory)
         let result: Result<Assessment, TestnetError>
         do throws(TestnetError) {
-            let network: LocalNetwork = try await startNetwork(in: folder)
+            let network: LocalNetwork = try await startNetwork(in: temporary.folder)
             let miner: Task<Void, Never>? = try await startMining(on: network)
             defer { miner?.cancel() }
             result = .success(await runSteps(on: network, hasPast: false, report))
         } catch {
             result = .failure(error)
         }
-        // Also when this task was cancelled: nothing may be left running.
-        await Task.detached { await Self.end(folder, removing: !keeps) }.value
+        do { try await temporary.finish(ending) } catch { Console.complain("warning: \(error)\n") }
         return Outcome(assessment: try result.get(), took: ContinuousClock.now - begin)
     }
 
@@ -226,25 +225,5 @@ public struct ScenarioRunner: Sendable {
             }
             guard await Poll(every: Self.lookInterval).next() else { return false }
         }
-    }
-
-    // MARK: End
-
-    /// Ends every process of the network, twins and child chains too.
-    static func end(_ folder: NetworkFolder, removing: Bool) async {
-        for (_, child) in folder.children { await end(child, removing: false) }
-        let names = folder.members.map(\.name).filter { System.exists("\(folder.path)/\($0)/pid") }
-        await withTaskGroup(of: Void.self) { group in
-            for name in names {
-                group.addTask {
-                    do { _ = try await NodeProcess(name, in: folder).kill() } catch {
-                        Console.complain("warning: \(error)\n")
-                    }
-                }
-            }
-        }
-        guard removing, System.exists(folder.path) else { return }
-        // A task of its own, because this one may be cancelled.
-        do { _ = try await Task { try await folder.reset() }.value } catch { Console.complain("warning: \(error)\n") }
     }
 }

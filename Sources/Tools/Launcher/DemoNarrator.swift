@@ -19,7 +19,7 @@ public final class DemoNarrator: Sendable {
 
     public init(waitsBeforeSteps: Bool) {
         state = Mutex((0, waitsBeforeSteps))
-        // Closing the terminal must not kill the demo before it has removed its network. SIGTERM leads to that cleanup.
+        // Closing the terminal ends the demo as SIGTERM does.
         if Self.isInteractive { StopSignals.includeHangUp() }
     }
 

@@ -4,15 +4,21 @@ internal import Platform
 package import Primitives
 internal import Waiting
 
-/// A network that lasts only as long as the process that started it.
+/// A network that lasts only as long as the process that started it. Every command that runs a network of its own uses it.
 package struct TemporaryNetwork: Sendable {
-    package let folder: NetworkFolder
+    /// What becomes of the network when its owner no longer needs it.
+    package enum Ending: String, CaseIterable, Sendable {
+        case remove
+        /// The processes end, and the directory stays.
+        case stop
+        /// The nodes keep running.
+        case leave
+    }
 
-    /// The command of the program that calls `remove(after:)`.
-    package static let watchdogCommand = "remove-after"
+    package let folder: NetworkFolder
+    private var watchdog: Watchdog?
+
     private static let pollInterval = Duration.milliseconds(20)
-    /// A process closes its files just before it ends.
-    private static let exitPollInterval: Duration = .milliseconds(5)
     /// How long to wait for the port of a previous network, whose watchdog may still be stopping it.
     private static let portTimeout = Duration.seconds(2)
     /// How long another command may keep the network locked.
@@ -22,28 +28,24 @@ package struct TemporaryNetwork: Sendable {
         self.folder = folder
     }
 
-    /// Creates a private directory under $TMPDIR, and starts a watchdog that removes it when this process ends.
-    package init(executable: String, purpose: String = "anvil") async throws(TestnetError) {
-        guard let owner = ProcessIdentity(running: Int32(System.processID)) else {
-            throw .operation("cannot start the watchdog", reason: "this process is not in the process table")
-        }
-        self.init(NetworkFolder(Self.newPath(for: purpose, of: owner)))
-        // Brownie kills all descendants of anvil. The shell exits at once, so the watchdog is not one of them.
-        let command = [executable, Self.watchdogCommand, "\(owner.id)", owner.started, folder.path]
-        // The writing end stays open until this process ends, which wakes the watchdog.
-        guard let (lifeline, _) = Syscall.makePipe() else {
-            throw .operation("cannot start the watchdog", reason: systemReason())
-        }
-        defer { close(lifeline) }
-        let shell = try Spawn.detached(
-            executable: "/bin/sh", arguments: ["-c", "exec 3<&0; \"$@\" <&3 3<&- &", "sh"] + command, log: "/dev/null",
-            input: lifeline)
-        guard await Spawn.exitCode(of: shell, within: Readiness.deadline) == 0 else {
-            throw .operation("cannot start the watchdog", reason: "/bin/sh failed")
-        }
+    /// Starts a watchdog that applies `ending` if this process exits before `finish`. The nodes sync their disks as usual.
+    ///
+    /// - Parameter folder: Must not exist yet, because the watchdog may delete the network in it.
+    package init(watching folder: NetworkFolder, ending: Ending) async throws(TestnetError) {
+        guard !System.exists(folder.path) else { throw .notOurs(directory: folder.path) }
+        self.init(folder)
+        watchdog = try await Watchdog(for: folder, ending)
+    }
+
+    /// Creates a private directory under $TMPDIR whose files skip disk syncs, and removes it when this process ends.
+    package init(purpose: String) async throws(TestnetError) {
+        try await self.init(watching: NetworkFolder(Self.newPath(for: purpose, of: Watchdog.owner())), ending: .remove)
         try System.makeDirectory(folder.path, mode: 0o700)
         TemporaryDirectories.add(folder.path)
     }
+
+    /// Makes the watchdog also end a process that is not one of the network's nodes or services.
+    package func watch(_ process: ProcessIdentity) throws(TestnetError) { try watchdog?.watch(process) }
 
     /// For a command that starts the nodes, so that they skip disk syncs.
     package var environment: [String: String] { TemporaryDirectories.environment(for: folder.path) }
@@ -87,13 +89,35 @@ package struct TemporaryNetwork: Sendable {
         try await network.barrier()
     }
 
-    /// Waits for the end of `owner`, however it ends, and then removes the network.
-    package func remove(after owner: ProcessIdentity) async throws(TestnetError) {
-        if Syscall.isPipe(STDIN_FILENO) {
-            // Whatever ends the read, the process table decides.
-            _ = Syscall.readAll(STDIN_FILENO, bytesMax: 0)
+    /// Ends the network, also in a cancelled task, and dismisses the watchdog. Call it once.
+    ///
+    /// - Returns: As `remove`.
+    @discardableResult
+    package func finish(_ ending: Ending) async throws(TestnetError) -> [String] {
+        let task: Task<Result<[String], TestnetError>, Never> = Task {
+            do throws(TestnetError) { return .success(try await end(ending)) } catch { return .failure(error) }
         }
-        if await Poll(every: Self.exitPollInterval).until({ owner.state == .stopped }) { try await remove() }
+        let kept: [String] = try await task.value.get()
+        try watchdog?.dismiss()
+        return kept
+    }
+
+    @discardableResult
+    func end(_ ending: Ending) async throws(TestnetError) -> [String] {
+        if ending == .remove { return try await remove() }
+        guard ending == .stop, try folder.holdsNetwork() else { return [] }
+        try await killProcesses()
+        // A command that was still running may have started more.
+        try await awaitOtherCommands()
+        try await killProcesses()
+        try await folder.endStrays { _ in }
+        return []
+    }
+
+    /// Kills the nodes, twins and services of all chains.
+    private func killProcesses() async throws(TestnetError) {
+        let all: [NodeProcess] = ([folder] + folder.descendants.map(\.folder)).flatMap(\.members)
+        _ = try await together(all) { process throws(TestnetError) in try await process.kill() }
     }
 
     /// Ends the nodes and deletes the network, unless it is gone already or has a chain that is yet to be saved.
@@ -111,9 +135,7 @@ package struct TemporaryNetwork: Sendable {
             return []
         }
         // The data is deleted anyway, and the next test run may be waiting for the port.
-        if try folder.holdsNetwork() {
-            _ = try await together(folder.members) { node throws(TestnetError) in try await node.kill() }
-        }
+        if try folder.holdsNetwork() { try await killProcesses() }
         try await awaitOtherCommands()
         return try await folder.reset()
     }

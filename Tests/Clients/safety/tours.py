@@ -13,7 +13,7 @@ NOT_USED = {
     "bench": "It measures a network of its own, which has no secret.",
     "demo": "It runs a network of its own, which has no secret.",
     "lab": "It runs networks of its own, which have no secret.",
-    "remove-after": "Only anvil starts it, and that command line is searched.",
+    "remove-after": "Only temporary networks start it, and the command line that anvil gives it is searched.",
 }
 
 

@@ -29,7 +29,7 @@ extension Feature {
                     summary: "False off-chain results are refuted by replay and by a bisection game. About a minute."
                 ) { stage in
                     try await TruebitDemo(
-                        stage.folder, executable: stage.executable, basePort: stage.basePort, narrator: stage.narrator
+                        stage.network, executable: stage.executable, basePort: stage.basePort, narrator: stage.narrator
                     ).run()
                 }
             ])

@@ -14,6 +14,7 @@ import Wasm
 /// down to one step. All figures are read from the chain.
 struct TruebitDemo: Sendable {
     private let network: LocalNetwork
+    private let temporary: TemporaryNetwork
     private let executable: String
     private let market: MarketClient
     private let question: TaskQuestion
@@ -39,15 +40,16 @@ struct TruebitDemo: Sendable {
 
     /// Starts the network.
     init(
-        _ folder: NetworkFolder, executable: String, basePort: Int, narrator: DemoNarrator
+        _ temporary: TemporaryNetwork, executable: String, basePort: Int, narrator: DemoNarrator
     ) async throws {
+        self.temporary = temporary
         question = try TaskQuestion.dogecoinHeader()
         var wishes = Up.Wishes()
         (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
         // The demo measures its own challenger, so the ranger must not step in if that one is slow.
         wishes.manifest = TestnetManifest()
         wishes.manifest?.rangersChallenge = .never
-        let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
+        let (network, _) = try await Up(temporary.folder, executable: executable).run(wishes) { _ in }
         let giver = try Provision.account(0, of: HDWallet(network.record.mnemonic))
         market = try MarketClient(network.chainClient(), payer: giver)
         (self.network, self.executable, self.narrator) = (network, executable, narrator)
@@ -128,6 +130,7 @@ struct TruebitDemo: Sendable {
                     throw .operation("the \(words[0]) exited immediately", reason: advice)
                 }
                 started.append((words[0], identity))
+                try temporary.watch(identity)
             }
             outcome = .success(try await scene())
         } catch {

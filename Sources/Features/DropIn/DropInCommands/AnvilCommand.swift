@@ -52,7 +52,7 @@ struct AnvilCommand: AsyncParsableCommand {
                 warn("an earlier run has ended without saving to \(writer.file.path). \(Self.advice(about: folder))")
             }
         }
-        let temporary = try await TemporaryNetwork(executable: executable)
+        let temporary = try await TemporaryNetwork(purpose: Self.name)
         var failure: (any Error)?
         do {
             let (network, initial): (LocalNetwork, ChainProgress) = try await interruptible { [plan] in

@@ -36,7 +36,7 @@ struct ChaosRun: Sendable {
         let hasOwnTime: Bool = upOptions.contains { ["--manifest", "--like"].contains(where: $0.hasPrefix) }
         (self.command, self.upOptions) = (command, (hasOwnTime ? [] : ["--block-time", "200ms"]) + upOptions)
         executable = try ThisProgram.path()
-        network = try await TemporaryNetwork(executable: executable, purpose: "chaos")
+        network = try await TemporaryNetwork(purpose: "chaos")
     }
 
     func run(_ rules: [GatewayRule], seed: UInt64, showsOutput: Bool) async throws -> Outcome {

@@ -11,7 +11,7 @@ internal import Waiting
 
 /// Measures whole networks on this machine, one figure after another, from one run.
 public struct Bench: Sendable {
-    /// Two networks are made below it, and removed at the end.
+    /// Holds one network after the other, and is removed at the end.
     public let folder: NetworkFolder
     public let executable: String
     public let basePort: Int
@@ -49,6 +49,7 @@ public struct Bench: Sendable {
         guard System.exists(executable) else {
             throw .operation("cannot run \(executable)", reason: "there is no such file")
         }
+        let temporary: TemporaryNetwork = try await .init(watching: folder, ending: .remove)
         try System.makeDirectory(folder.path)
         let machine = MeasuredMachine(directory: folder.path)
         for line in machine.lines { report(line) }
@@ -57,36 +58,33 @@ public struct Bench: Sendable {
                 try await measureGrowth(to: accountsMax, on: machine, report)
             } else {
                 try await measureLatency(on: machine, report)
+                try await temporary.remove()
                 try await measureThroughput(on: machine, report)
             }
         } catch {
             // The logs stay for a look.
+            do { try await temporary.finish(.stop) } catch { Console.complain("warning: \(error)\n") }
             report("kept \(folder.path) for inspection")
             throw error
         }
-        for name in System.names(in: folder.path)
-        where System.exists(NetworkFolder("\(folder.path)/\(name)").recordPath) {
-            try await NetworkFolder("\(folder.path)/\(name)").reset()
-        }
-        _ = System.removeEmptyDirectory(folder.path)
+        try await temporary.finish(.remove)
     }
 
     private func up(
-        _ name: String, rangers: Int, blockTime: Duration, _ report: @Sendable @escaping (String) -> Void
+        rangers: Int, blockTime: Duration, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> LocalNetwork {
         var wishes = Up.Wishes()
         var manifest = TestnetManifest()
         manifest.rangers = rangers
         manifest.blockTime = blockTime
-        manifest.basePort = basePort
         manifest.gasLimit = Self.gasLimit
         manifest.logLevel = .warning
         manifest.allowFaultInjection = false
         wishes.manifest = manifest
+        wishes.basePort = basePort
         report("")
         report("4 validators and 1 ranger, block time \(blockTime.text), block gas limit \(Self.gasLimit.grouped)")
-        let place = NetworkFolder("\(folder.path)/\(name)")
-        let (network, outcome) = try await Up(place, executable: executable).run(wishes) { _ in }
+        let (network, outcome) = try await Up(folder, executable: executable).run(wishes) { _ in }
         if case .started(_, let height, let duration) = outcome {
             report(
                 "start to block \(height) on \(network.record.nodes.count.counted("node")): "
@@ -95,24 +93,11 @@ public struct Bench: Sendable {
         return network
     }
 
-    /// Runs `work` and stops the network whatever comes of it.
-    private func using(
-        _ network: LocalNetwork, _ work: () async throws(TestnetError) -> Void
-    ) async throws(TestnetError) {
-        do throws(TestnetError) {
-            try await work()
-        } catch {
-            do { _ = try await network.down() } catch { Console.complain("warning: \(error)\n") }
-            throw error
-        }
-        _ = try await network.down()
-    }
-
     /// Four council nodes and a ranger with the default block time: start, memory at rest, transfers a second, disk, sync.
     private func measureThroughput(
         on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) {
-        let network = try await up("load", rangers: 1, blockTime: .seconds(1), report)
+        let network = try await up(rangers: 1, blockTime: .seconds(1), report)
         func load(_ title: String, _ kind: LoadOptions.Kind, at rate: Double? = nil) async throws(TestnetError)
             -> LoadReport
         {
@@ -124,30 +109,28 @@ public struct Bench: Sendable {
             for line in load.lines { report("  \(line)") }
             return load
         }
-        try await using(network) { () throws(TestnetError) in
-            for line in await Self.atRest(network) { report(line) }
-            let before = try await Snapshot(network)
-            var (included, rate) = (0, 0.0)
-            let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                let load = try await load("transfers at the maximum rate", .transfer)
-                (included, rate) = (load.included, load.transfersPerSecond)
-                return rate
-            }
-            report("  result    \(full)")
-            for line in try await Snapshot(network).growth(since: before) { report(line) }
-            let synced = try await machine.share(nodes: 1) { () throws(TestnetError) in
-                try await Double(included) / sync(network).seconds
-            }
-            report("a new ranger syncs these blocks, including startup: \(synced)")
-            let latencies = try await load("at 70 % of that load", .transfer, at: 0.7 * rate).latencies
-            report(
-                "  result    p50 is \(Self.times(latencies.value(at: 50), 0.5)) times half the block time, p99 is "
-                    + "\(Self.times(latencies.value(at: 99), 1)) times the block time")
-            let tokens = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                try await load("token transfers", .erc20).transfersPerSecond
-            }
-            report("  result    \(tokens)")
+        for line in await Self.atRest(network) { report(line) }
+        let before = try await Snapshot(network)
+        var (included, rate) = (0, 0.0)
+        let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+            let load = try await load("transfers at the maximum rate", .transfer)
+            (included, rate) = (load.included, load.transfersPerSecond)
+            return rate
         }
+        report("  result    \(full)")
+        for line in try await Snapshot(network).growth(since: before) { report(line) }
+        let synced = try await machine.share(nodes: 1) { () throws(TestnetError) in
+            try await Double(included) / sync(network).seconds
+        }
+        report("a new ranger syncs these blocks, including startup: \(synced)")
+        let latencies = try await load("at 70 % of that load", .transfer, at: 0.7 * rate).latencies
+        report(
+            "  result    p50 is \(Self.times(latencies.value(at: 50), 0.5)) times half the block time, p99 is "
+                + "\(Self.times(latencies.value(at: 99), 1)) times the block time")
+        let tokens = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+            try await load("token transfers", .erc20).transfersPerSecond
+        }
+        report("  result    \(tokens)")
     }
 
     /// The ranger loses its data, and catches up with all that was sealed.
@@ -169,27 +152,25 @@ public struct Bench: Sendable {
     private func measureLatency(on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void)
         async throws(TestnetError)
     {
-        let network = try await up("latency", rangers: 1, blockTime: .zero, report)
-        try await using(network) { () throws(TestnetError) in
+        let network = try await up(rangers: 1, blockTime: .zero, report)
+        _ = try await network.stop(network.record.node("rn1"))
+        try await probe(network, on: machine, report)
+        var transfers = 2 * probes
+        // Twice, to show whether a longer chain is slower.
+        for _ in 0..<2 {
+            transfers += try await LoadGenerator(
+                network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)
+            ).run {
+                _ in
+            }.included
+            let (height, seconds) = try await sync(network)
+            let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
+            let rate = Double(height) / seconds
+            report(
+                "a new ranger syncs \(height.counted("block")) with \(transfers.counted("transfer")), including "
+                    + "startup: \(Int(rate).grouped) blocks/s, \(Int(100 * rate / limit)) % of the signature "
+                    + "verification limit (\(Int(limit).grouped))")
             _ = try await network.stop(network.record.node("rn1"))
-            try await probe(network, on: machine, report)
-            var transfers = 2 * probes
-            // Twice, to show whether a longer chain is slower.
-            for _ in 0..<2 {
-                transfers += try await LoadGenerator(
-                    network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)
-                ).run {
-                    _ in
-                }.included
-                let (height, seconds) = try await sync(network)
-                let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
-                let rate = Double(height) / seconds
-                report(
-                    "a new ranger syncs \(height.counted("block")) with \(transfers.counted("transfer")), including "
-                        + "startup: \(Int(rate).grouped) blocks/s, \(Int(100 * rate / limit)) % of the signature "
-                        + "verification limit (\(Int(limit).grouped))")
-                _ = try await network.stop(network.record.node("rn1"))
-            }
         }
     }
 
@@ -219,29 +200,27 @@ public struct Bench: Sendable {
     private func measureGrowth(
         to accountsMax: Int, on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) {
-        let network = try await up("growth", rangers: 1, blockTime: .seconds(1), report)
-        try await using(network) { () throws(TestnetError) in
-            var made = 0
-            while made < accountsMax {
-                let wanted = min(max(Self.accountsMin, 10 * made), accountsMax)
-                var making = LoadOptions(transfersPerSecond: nil, duration: .settingMax)
-                (making.strangers, making.countMax) = (made..<wanted, wanted - made)
-                let first = try await LoadGenerator(network, making).run { _ in }
-                guard first.included >= wanted - made else {
-                    throw .operation(
-                        "cannot create \(wanted.counted("account"))", reason: first.lines.joined(separator: "; "))
-                }
-                made = wanted
-                var options = LoadOptions(transfersPerSecond: nil, duration: loadDuration)
-                options.strangers = 0..<made
-                let share = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                    try await LoadGenerator(network, options).run { _ in }.transfersPerSecond
-                }
-                report("\(made.counted("account")): \(share)")
-                report(
-                    "  memory of cn1: \(Self.memory(of: network.process(try network.record.node("cn1")).identity?.id))")
-                report("  disk of cn1: \(Self.megabytes(try await Snapshot(network).diskBytes))")
+        let network = try await up(rangers: 1, blockTime: .seconds(1), report)
+        var made = 0
+        while made < accountsMax {
+            let wanted = min(max(Self.accountsMin, 10 * made), accountsMax)
+            var making = LoadOptions(transfersPerSecond: nil, duration: .settingMax)
+            (making.strangers, making.countMax) = (made..<wanted, wanted - made)
+            let first = try await LoadGenerator(network, making).run { _ in }
+            guard first.included >= wanted - made else {
+                throw .operation(
+                    "cannot create \(wanted.counted("account"))", reason: first.lines.joined(separator: "; "))
             }
+            made = wanted
+            var options = LoadOptions(transfersPerSecond: nil, duration: loadDuration)
+            options.strangers = 0..<made
+            let share = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+                try await LoadGenerator(network, options).run { _ in }.transfersPerSecond
+            }
+            report("\(made.counted("account")): \(share)")
+            report(
+                "  memory of cn1: \(Self.memory(of: network.process(try network.record.node("cn1")).identity?.id))")
+            report("  disk of cn1: \(Self.megabytes(try await Snapshot(network).diskBytes))")
         }
     }
 
