@@ -161,6 +161,8 @@ let assembly: [Target] = [
 let node: [Target] = [
     // Barriers, snapshots and rollbacks across processes, as a state machine.
     pure("Coordination", uses: ["Primitives", "Chain"], excluding: ["README.md"]),
+    // The queue from which a node replays what a rollback has discarded: its entries, and what becomes of each.
+    pure("Replays", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation"], excluding: ["README.md"]),
     // QBFT as a state machine that turns events into actions.
     pure("Consensus", uses: ["Primitives", "Crypto", "Chain"]),
     // The table of faults, their levels, and the signs that nodes report.
@@ -172,6 +174,7 @@ let node: [Target] = [
         "Node",
         uses: [
             "Primitives", "Health", "Crypto", "EVM", "Chain", "Blobs", "Validation", "FaultProofs", "Coordination",
+            "Replays",
             "Consensus", "FaultCatalog", "Ranger",
         ]),
     // The records of injections, the merged conduct, and the judge; the explanation of a height, and the diagnosis of a
@@ -196,6 +199,7 @@ let process: [Target] = [
         "Storage",
         uses: [
             "CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "Forgery",
+            "Replays",
         ]),
     // The dashboard's files, and those that features add.
     shell("Page", uses: ["EmbeddedFiles"], excluding: ["Files"]),
@@ -293,7 +297,8 @@ let process: [Target] = [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Journals", "Crypto", "Trie",
             "JSON", "EVM",
             "Chain", "Blobs", "Validation", "EthereumChain", "Forgery", "Calls", "FaultProofs", "ChainAccess",
-            "NativeCalls", "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
+            "NativeCalls", "EconomyAgents", "SystemContracts", "Coordination", "Replays", "Consensus", "FaultCatalog",
+            "Ranger",
             "Node", "Incidents", "Misconduct", "Network", "Storage", "RPCServer", "NodeAPI", "CallDecoding",
             "ToolProfiles", "EthRPC", "StateFiles", "ChainRPC", "Configuration", "ChainClient", "IncidentClient", .nio,
             .nioPosix, .logging,
@@ -398,7 +403,8 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Health", "LinkModel", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Blobs",
             "Validation", "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts",
-            "EconomyAgents", "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Consensus",
+            "EconomyAgents", "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Replays",
+            "Consensus",
             "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Lab",
         ]),
     // Reads the lab's scenario files.

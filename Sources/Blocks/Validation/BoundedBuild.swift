@@ -11,12 +11,16 @@ func buildWithinBounds<Ledger: LedgerReader>(
     _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec, elapsed: (_ gasUsed: Gas) -> Duration
 ) throws(Ledger.Failure) -> ValidatedBlock {
     var (request, oversized) = (request, [Hash32]())
+    // A later attempt has fewer candidates.
+    var omissions: [Hash32: Omission] = [:]
     func attempt(_ candidates: [SentTransaction]) throws(Ledger.Failure) -> (block: ValidatedBlock, fits: Bool) {
         var request = request
         request.candidates = candidates
         let meter = WitnessMeter(ledger)
         var block = try fillBlock(request, reading: meter, on: chain, elapsed: elapsed)
         block.oversizedCandidates = oversized
+        omissions.merge(block.omissions) { _, latest in latest }
+        block.omissions = omissions
         return (block, try meter.weight(of: block).fault == nil)
     }
     while oversized.count < oversizedCandidatesMax {
@@ -27,6 +31,7 @@ func buildWithinBounds<Ledger: LedgerReader>(
         let single = try attempt([first])
         guard single.fits else {
             oversized.append(first.transaction.hash)
+            if request.explainsOmissions { omissions[first.transaction.hash] = .oversized }
             request.candidates.removeAll { $0.sender == first.sender }
             continue
         }

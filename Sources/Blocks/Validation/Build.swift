@@ -24,6 +24,8 @@ public struct BuildRequest: Sendable {
     public var clockOffset: Int64 = 0
     /// A candidate that calls one of these accounts is left out while the account has no code.
     public var requiredCode: Set<Address> = []
+    /// Whether every candidate is tried, and `ValidatedBlock.omissions` has the reasons of those that fail.
+    public var explainsOmissions: Bool = false
 
     public init(
         ancestry: Ancestry, beneficiary: Address, timestampMilliseconds: UInt64, candidates: [SentTransaction] = [],
@@ -89,6 +91,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     private var encodedBytes: Int
     /// Senders of whom one transaction was left out: what follows it would leave a gap in their nonces.
     private var stopped: Set<Address> = []
+    private var omissions: [Hash32: Omission] = [:]
 
     /// Header, extension and the heads of six lists, with room to spare: a header's fields are bounded by 800 bytes.
     private static var frameBytesMax: Int { 2_048 }
@@ -144,18 +147,34 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
         guard !stopped.contains(candidate.sender) else { return }
         if let callee = candidate.transaction.to, request.requiredCode.contains(callee), try !execution.hasCode(callee)
         {
-            stopped.insert(candidate.sender)
-            return
+            return omit(candidate, because: .missingCode(callee))
         }
         do throws(ValidationFailure<Ledger.Failure>) {
             try append(candidate)
-        } catch .unreadable(let failure) {
-            throw failure
         } catch {
-            // Where it is in the chain already, the sender's next one may still apply.
-            let isStale = candidate.transaction.nonce < (try execution.nonce(of: candidate.sender))
-            if !isStale { stopped.insert(candidate.sender) }
+            switch error {
+            case .unreadable(let failure): throw failure
+            case .invalid(let fault): try omit(candidate, after: fault)
+            }
         }
+    }
+
+    private mutating func omit(_ candidate: SentTransaction, after fault: BlockFault) throws(Ledger.Failure) {
+        let nonce: UInt64 = candidate.transaction.nonce
+        if nonce < (try execution.nonce(of: candidate.sender)) {
+            omit(candidate, because: .usedNonce(nonce, of: candidate.sender))
+        } else if !transactions.isEmpty, [.blockGas, .blockSize, .blobs].contains(fault.rule) {
+            stopped.insert(candidate.sender)
+        } else {
+            omit(candidate, because: .invalid(fault))
+        }
+    }
+
+    private mutating func omit(_ candidate: SentTransaction, because omission: Omission) {
+        guard !request.explainsOmissions else { return omissions[candidate.transaction.hash] = omission }
+        // If its nonce is used, the sender's next one may still apply.
+        if case .usedNonce = omission { return }
+        stopped.insert(candidate.sender)
     }
 
     private mutating func append(_ candidate: SentTransaction) throws(ValidationFailure<Ledger.Failure>) {
@@ -188,7 +207,9 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package mutating func finish(reading ledger: Ledger) throws(Ledger.Failure) -> ValidatedBlock {
         let outlook = try execution.close(header, on: chain)
         let effects = execution.finish()
-        return block(with: try BlockOutcome(effects, on: ledger, of: chain.fork), before: outlook)
+        var built = block(with: try BlockOutcome(effects, on: ledger, of: chain.fork), before: outlook)
+        built.omissions = omissions
+        return built
     }
 
     /// The block that says what came of it.

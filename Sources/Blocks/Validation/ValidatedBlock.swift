@@ -9,6 +9,8 @@ public struct ValidatedBlock: Sendable {
     package let outcome: BlockOutcome
     /// Hashes of candidates that `build` left out because they read more state than a whole block may.
     public internal(set) var oversizedCandidates: [Hash32] = []
+    /// By transaction hash. Empty without `BuildRequest.explainsOmissions`.
+    public internal(set) var omissions: [Hash32: Omission] = [:]
 
     /// For `validate` and `build`, which know that `outcome` is what comes of the block.
     package init(block: Block, outcome: BlockOutcome) {

@@ -101,7 +101,7 @@ package struct NetworkOperation: Sendable {
             case .survey: attendance.nodes
             case .compare: comparison.map { [$0.witness] } ?? []
             case .catchUp: [0]
-            case .replay: plan?.decision.recovery.keepsTransactions == true ? [0] : []
+            case .replay: plan?.decision.recovery.keepsTransactions == true ? attendance.reachable : []
             case .nodes: attendance.reachable
             case .pauseServices: isRecovery ? [] : entries.indices.filter { entries[$0].participant.pauses }
             case .dependents(let stage): entries.indices.filter { entries[$0].participant.stage == stage }
@@ -244,7 +244,9 @@ package struct NetworkOperation: Sendable {
             return false
         case .catchUp, .replay:
             // The restored cheat codes and the replayed blocks are part of what the others must reach.
-            if plan != nil, let own = attendance.position(of: [0]) { raiseTarget(to: own) }
+            let leaders: [Int] =
+                phase == .replay && plan?.decision.recovery.keepsTransactions == true ? attendance.reachable : [0]
+            if plan != nil, let furthest = attendance.position(of: leaders) { raiseTarget(to: furthest) }
         // The services follow the larger side of a partition, and the plan is about to be refused.
         case .pauseServices where !hasQuorum(attendance.reachable, for: nil): break
         case .pauseServices, .dependents:

@@ -43,7 +43,7 @@ package struct PositionRequest: Hashable, Sendable {
     package var targets: [Position]
     /// A node must be connected to those of these endpoints that it always dials.
     package var links: [String] = []
-    /// Whether a node must also have included the transactions that a rollback has kept.
+    /// Whether a node must also have decided about the transactions that a rollback has kept.
     package var awaitsReplay: Bool = false
     /// A node reports its blocks at these heights, as far as its chain reaches.
     package var heights: [Height] = []
@@ -70,6 +70,8 @@ package struct PositionReport: Hashable, Sendable {
 
     /// The start of the reason that a node gives while it discards blocks.
     package static let rollingBack: String = "it is rolling back"
+    /// The reason that a node gives until it has decided about each of its discarded transactions.
+    package static let replaying: String = "it is replaying the discarded transactions"
     private static let liveLagMax: Height = 2
 
     package var progress: Progress

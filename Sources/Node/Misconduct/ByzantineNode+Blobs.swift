@@ -34,7 +34,7 @@ extension ByzantineNode {
         guard order.fault.withholdsBlob, let sponsor else { return nil }
         return BlobExecutor(
             sponsor: sponsor, versionedHashes: injectedSidecar(at: order.height).versionedHashes,
-            mayDisplaceOthers: node.replay.isEmpty)
+            mayDisplaceOthers: !node.isNetworkReplaying)
     }
 
     /// Prepares the wrong blob of a block that this node has built, if the injection asks for one.

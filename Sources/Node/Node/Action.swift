@@ -64,10 +64,11 @@ public enum Action: Sendable {
     /// Replace the stored record of a faulty height. Nil deletes it.
     indirect case storeRecord(HeightRecord.Key, HeightRecord?)
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
-    /// with `.rolledBack`. Whatever was asked before needs no answer.
+    /// with `.rolledBack`. The same write fills the replay queue. Whatever was asked before needs no answer.
     case rollBack(by: Eras)
     /// Replace the stored `Event.requested` of this era, before the next block is appended.
     indirect case storeRequests([Hash32])
+    indirect case replay(ReplayAction)
     indirect case sidecar(SidecarAction)
     /// Replace the timer of this kind.
     case setTimer(NodeTimer, after: Duration)

@@ -1,7 +1,7 @@
 public import Chain
-import Crypto
 public import Primitives
 import Ranger
+public import Replays
 import Validation
 
 /// The overrides and privileged transactions that this node had received before a block included them.
@@ -9,7 +9,7 @@ import Validation
 /// They have no signature, so the signers of a block can invent them.
 struct ClientRequests: Sendable {
     /// At least this many of the latest are remembered, and at most twice as many.
-    private static let countMax: Int = ReplayQueue.transactionsMax
+    private static let countMax: Int = 16_384
 
     private var latest: Set<Hash32> = []
     private var earlier: Set<Hash32> = []
@@ -33,40 +33,6 @@ struct ClientRequests: Sendable {
     }
 }
 
-/// Removes from discarded blocks what only the signers of an invalid block have asserted (rollback-rules.md).
-///
-/// Nodes may know of different requests. Each passes on what it repeats, so a request survives if one node knows it.
-public struct ReplayFilter: Sendable {
-    private let invalidHeight: Height
-    private let requested: Set<Hash32>
-
-    /// For a rollback that discards only valid blocks.
-    public static let none: ReplayFilter = .init(from: .max, requested: [])
-
-    fileprivate init(from invalidHeight: Height, requested: Set<Hash32>) {
-        (self.invalidHeight, self.requested) = (invalidHeight, requested)
-    }
-
-    /// The header stays as it is, so the result is only good for a replay.
-    ///
-    /// - Parameter sender: Nil for a transaction with an invalid signature.
-    public func repeatable(of block: Block, sender: (Transaction) -> Address?) -> Block {
-        guard block.number >= invalidHeight else { return block }
-        let transactions: [Transaction] = block.transactions.filter { transaction in
-            requested.contains(transaction.hash)
-                || sender(transaction).map { SentTransaction(transaction, from: $0).privilege == nil } == true
-        }
-        return block.without(
-            block.extension.cheats.overrides.filter { !$0.isMining && !requested.contains($0.digest) },
-            keeping: transactions)
-    }
-}
-
-extension Override {
-    /// It covers the change too, because signers can use the id of a real request.
-    fileprivate var digest: Hash32 { keccak256(rlp) }
-}
-
 extension Block {
     /// The same header with less content.
     package func without(_ overrides: [Override], keeping transactions: [Transaction]) -> Block {
@@ -83,7 +49,7 @@ extension Node {
         var hashes: [Hash32] = validated.block.extension.cheats.overrides.filter {
             !$0.isMining && overrides.contains($0)
         }
-        .map(\.digest)
+        .map(\.requestDigest)
         for (transaction, sender) in zip(validated.block.transactions, validated.senders)
         where SentTransaction(transaction, from: sender).privilege != nil && pool.contains(transaction.hash) {
             hashes.append(transaction.hash)
@@ -107,14 +73,15 @@ extension Node {
         return stop.cause == .invalidBlock ? stop.height : nil
     }
 
-    /// For the rollback by these records.
-    public func replayFilter(for eras: Eras) -> ReplayFilter {
-        guard let record = eras.latest, record.keepsTransactions,
-            // A parent chain writes such a record only after it has convicted the child's validators.
-            let height = genesis.rules.parent == nil ? record.invalidHeight : record.height + 1
-        else { return .none }
-        let pending: [Hash32] =
-            overrides.all.map(\.digest) + pool.content.flatMap { $0.pending + $0.queued }.map(\.hash)
-        return ReplayFilter(from: height, requested: Set(clientRequests.all + pending))
+    /// What the replay queue needs from this node's memory. Call it for `Action.rollBack`.
+    public func keptWork(for eras: Eras) -> KeptWork {
+        var kept: KeptWork = .init()
+        guard eras.latest?.keepsTransactions == true else { return kept }
+        let pooled: [Transaction] = pool.content.flatMap { $0.pending + $0.queued }
+        kept.pending = pooled.filter { !replay.previewed.contains($0.hash) }
+        kept.requested = Set(clientRequests.all + overrides.all.map(\.requestDigest) + pooled.map(\.hash))
+        kept.miningRequests = Set(overrides.all.filter(\.isMining).map(\.id))
+        kept.isChildChain = genesis.rules.parent != nil
+        return kept
     }
 }

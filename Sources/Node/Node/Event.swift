@@ -53,9 +53,10 @@ public enum Event: Sendable {
     /// The node's operator has decided on a rollback, after which these cheat codes are pending.
     indirect case decided(Decision, restoring: [Override.Change] = [])
     /// The disk has gone back as it was told to (`Action.rollBack`): this is the last block there, and who was in the council.
-    indirect case rolledBack(ChainHead, ProvenCouncils)
-    /// What a rollback has kept, directly after `rolledBack` or at the start.
-    indirect case replay(ReplayQueue)
+    ///
+    /// - Parameter served: `ReplayRecorder.servedRequests`.
+    indirect case rolledBack(ChainHead, ProvenCouncils, served: Set<UInt64> = [])
+    indirect case replay(ReplayEvent)
     /// At the start: what `Action.storeRequests` has stored in this era, if it has.
     indirect case requested([Hash32])
     /// Asks all peers for a response, which follows everything that they have sent before: see `Node.silentPeers`.
@@ -86,6 +87,8 @@ public enum TransactionSource: Sendable, Hashable {
     case client(ticket: UInt64)
     /// Clients, before this node was started again.
     case journal
+    /// The replay queue, which includes the transaction itself. The pool only shows it to clients.
+    case preview
     case peer(PeerNumber)
 }
 

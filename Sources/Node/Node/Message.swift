@@ -51,6 +51,7 @@ public indirect enum Message: Sendable, Hashable {
     /// Answers the hello of a peer that the sender's roster lacks, if the sender has an `rpcToken`.
     case tokenRequired
     case admission(AdmissionMessage)
+    case replay(ReplayMessage)
     /// A position request or its response, as JSON. The host handles it.
     case position(Bytes)
     /// The block of the oldest valid `evm_snapshot`, whose state pruning must keep. The host handles it.
@@ -146,6 +147,7 @@ extension Message {
         case .injectionRetry: 27
         case .getHeaders: 28
         case .headers: 29
+        case .replay: 30
         }
     }
 
@@ -190,6 +192,7 @@ extension Message {
         case .evidence(let message): list.append(message)
         case .sidecars(let message): list.append(message)
         case .admission(let message): list.append(message)
+        case .replay(let message): list.append(message)
         case .announced(let announcement): list.append(announcement)
         case .getCertificate(let height): list.append(height)
         case .tokenProof(let proof): list.append(proof)
@@ -269,6 +272,7 @@ extension Message {
         case 27: .injectionRetry(id: try list.uint64(), height: try list.uint64())
         case 28: .getHeaders(try heights(from: &list))
         case 29: .headers(try list.array(of: CertifiedHeader.self, max: headersMax))
+        case 30: .replay(try ReplayMessage(from: &list))
         default: nil
         }
     }

@@ -46,6 +46,8 @@ extension Node {
             batch.overrides.allSatisfy { overrides.isPending($0.id) || overrides.height(of: $0.id) != nil }
         // An access list must match its block. Over a link, a position request pauses nothing.
         case .accessList, .position: true
+        // Their handler asks only trusted peers for a batch, and takes none unasked.
+        case .replay: true
         case .injectionRetry, .snapshotHold: false
         }
     }

@@ -105,7 +105,8 @@ extension Node {
                 report.admitted += request.candidates.first { $0.sender == account }.map { [$0.transaction.hash] } ?? []
                 report.refusals += subscription.refusals[account].map { [$0] } ?? []
             }
-            table.update(number) { [isReplaying = !replay.isEmpty] in $0.admissions?.draft = isReplaying ? nil : report
+            table.update(number) { [isReplaying = nextReplay != nil] in
+                $0.admissions?.draft = isReplaying ? nil : report
             }
         }
     }

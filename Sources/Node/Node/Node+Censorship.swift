@@ -60,7 +60,7 @@ extension Node {
     func takesWholePool(_ block: Block) -> Bool {
         let limit: Int = min(
             InclusionTrials.transactionsMax, clock.rhythm == .onDemand ? pool.limits.autominedMax : .max)
-        return replay.isEmpty && block.transactions.count < limit && block.lastHeight == block.number
+        return !isNetworkReplaying && block.transactions.count < limit && block.lastHeight == block.number
             && (block.header.gasUsed < GasBudget.gasMin || clock.rhythm.waits)
             && block.extension.cheats.overrides.allSatisfy(\.isMining)
             && !block.transactions.contains { $0.to == SystemAddress.development }

@@ -5,12 +5,14 @@ import EVM
 import FaultProofs
 import Primitives
 import Ranger
+import Replays
 package import Validation
 
 extension Node {
     /// Starts the height above the head.
     mutating func beginHeight() {
         buffer.beginHeight()
+        stepReplay()
         let height = tail.height + 1
         if takesPart, !isSettled(height) {
             let wait = timeUntilDue()
@@ -52,6 +54,7 @@ extension Node {
         guard takesPart else { return }
         for action in actions {
             switch action {
+            case .build where replay.isStepping, .validate where replay.isStepping: replay.postponed.append(action)
             case .build(let round): build(round: round)
             case .validate(let candidate): execute(candidate)
             case .persist(let records):
@@ -157,15 +160,22 @@ extension Node {
         guard !next.isFull, cheats.run == nil else { return request }
         if let batch = nextReplay {
             // They have fitted into a block before, and leaving one out would change the order.
-            (request.candidates, request.requiredCode, request.timeMax) = (batch.transactions, replay.contracts, nil)
-            request.candidates.removeAll { lacksSidecar($0.transaction) }
-            return request
+            request.timeMax = nil
+            return prepending(batch, to: request)
         }
         if request.timeMax != nil { request.gasBudget = gasForNextBlock }
         let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
         let isAutomined: Bool = clock.rhythm == .onDemand && cheats.overrides.last?.isMining != true
         let count: Int = min(candidatesMax, isAutomined ? pool.limits.autominedMax : .max)
         request.candidates = orders?.transactions ?? mempool.pool.candidates(baseFee: baseFee, max: count)
+        // The pool follows an offer, so that no peer can keep other transactions out.
+        return replay.offers.current.map { prepending($0.batch, to: request) } ?? request
+    }
+
+    private func prepending(_ batch: ReplayBatch, to request: BuildRequest) -> BuildRequest {
+        var request: BuildRequest = request
+        request.candidates = batch.transactions.filter { !lacksSidecar($0.transaction) } + request.candidates
+        request.requiredCode = batch.contracts
         return request
     }
 
@@ -251,7 +261,7 @@ extension Node {
         ranger.archive.skip(after: validated.number, before: tail.height + 1)
         let (height, hash) = (validated.number, validated.hash)
         overrides.sealed(tail.extension.cheats.overrides, at: height)
-        if !replay.isEmpty { replay.sealed(validated.block, firstPendingOverride: overrides.all.first?.id) }
+        noteReplayed(in: validated.block)
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
         gasBudget.record(tail.header.gasUsed, milliseconds: time.millisecondsSinceHead)

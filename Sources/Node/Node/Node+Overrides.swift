@@ -1,6 +1,7 @@
 public import Chain
 import Consensus
 public import Primitives
+import Replays
 import Validation
 
 // Cheat codes that wait for the next block: how they reach all nodes (cheat-codes.md).

@@ -114,6 +114,7 @@ extension Node {
         case .getAccessList(_, let block): serve(accessListOf: block, to: number)
         case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
         case .admission(let message): receive(message, from: peer)
+        case .replay(let message): receive(message, from: peer)
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
         case .getDecisions: tellDecisions(to: peer)
         case .evidence(let evidence): receive(evidence, from: peer)
@@ -216,6 +217,7 @@ extension Node {
         accuseFurtherSealers()
         askForVotes()
         maintainOverrides()
+        maintainReplay()
         maintainPool()
         maintainSidecars()
     }

@@ -33,7 +33,8 @@ extension Node {
             // A node that is far behind needs its time for blocks, and would check the copies against an old state.
             if conditions.isCopy, table[number]?.head ?? 0 > tail.height + Self.copyLagMax { return }
         } else {
-            conditions.isLocal = true
+            conditions.isCopy = source == .preview
+            conditions.isLocal = source != .preview
         }
         conditions.isRecalled = source == .journal
         if conditions.isRecalled { reportLostSidecars(of: entries) }
@@ -42,6 +43,7 @@ extension Node {
             let outcome = refusal.map { .failure($0) } ?? take(entry, from: source, in: conditions, &ready)
             switch outcome {
             case .success: isAnyTaken = true
+            case .failure where source == .preview: break
             case .failure(let reason): recordRefusal(of: entry.sent, because: reason)
             }
             if case .client(let ticket) = source { emit(.reply(ticket: ticket, outcome)) }
@@ -51,7 +53,7 @@ extension Node {
         endIdleness()
     }
 
-    /// No client waits for the refusal of a transaction from the journal or from a discarded block.
+    /// No client waits for the refusal of a transaction from the journal.
     private mutating func reportLostSidecars(of entries: [OfferedTransaction?]) {
         let lost: [OfferedTransaction] = entries.compactMap(\.self).filter {
             lacksSidecar($0.sent.transaction) && $0.sent.transaction.nonce >= $0.account?.nonce ?? 0
@@ -75,7 +77,6 @@ extension Node {
     /// Removes transactions. Queued gossip is sent first, so that it does not reach peers after their own drop.
     mutating func drop(_ hashes: [Hash32]) {
         flushGossip()
-        replay.drop(Set(hashes))
         for hash in hashes { _ = mempool.drop(hash) }
     }
 
@@ -114,7 +115,7 @@ extension Node {
             sidecars.index.touch(transaction.hash, at: now)
             updateBlobBaseFee()
         }
-        let wasCopy = sharesPoolWithRangers && mempool.pool.isCopy(transaction.hash)
+        let wasCopy = mempool.pool.isCopy(transaction.hash)
         do {
             ready += try mempool.add(entry, in: conditions, overridden: overrides.state)
         } catch {

@@ -34,7 +34,7 @@ extension Node {
         guard target.overrides.allSatisfy({ overrides.has($0, pendingAt: target.overridesHeight) }) else {
             return .behind("it lacks a pending cheat code")
         }
-        return request.awaitsReplay && isReplayDue ? .behind("it is including the kept transactions") : .reached
+        return request.awaitsReplay && isReplaying ? .behind(PositionReport.replaying) : .reached
     }
 
     /// The block that the host must serve to clients before it reports that the request's target is reached.

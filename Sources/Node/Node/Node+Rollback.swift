@@ -5,6 +5,7 @@ import EVM
 package import FaultProofs
 import Primitives
 import Ranger
+import Replays
 import Validation
 
 // A node that trusts a `RecoveryRecord` rolls back, restarts with the peers that it has, and sends them the record. Nodes
@@ -131,7 +132,8 @@ extension Node {
     /// What waits here and shall do so in the next era: read before `Event.rolledBack`.
     public var transactionsToKeep: [Transaction] {
         guard let decision = runState.pendingEras?.latest else { return [] }
-        if decision.keepsTransactions { return pool.content.flatMap { $0.pending + $0.queued } + runState.heldBack }
+        // The replay queue has the pool.
+        if decision.keepsTransactions { return runState.heldBack }
         // Whoever hears of a decision late has taken some since: only what came before is to be forgotten.
         let decided = time.sinceStart(unixMilliseconds: decision.decidedAt)
         return pool.transactions(arrivedAfter: decided + Self.clockTolerance)
@@ -152,7 +154,7 @@ extension Node {
     }
 
     /// The disk has gone back: this node begins anew after `tail`, with its peers and the faults that it knows.
-    mutating func rolledBack(after tail: ChainHead, _ councils: ProvenCouncils) {
+    mutating func rolledBack(after tail: ChainHead, _ councils: ProvenCouncils, served: Set<UInt64>) {
         guard let eras = runState.pendingEras else { return }
         var memory = NodeMemory(tail: tail)
         memory.councils = councils
@@ -160,49 +162,16 @@ extension Node {
         recollection?.carryOver(to: &memory)
         let wasOnDemand: Bool = clock.rhythm.waits
         let (restoring, hasDecided): ([Override.Change], Bool) = (runState.restoring, runState.hasDecided)
+        let keepsOverrides: Bool = eras.latest?.keepsOverrides(above: tail.height) == true
+        let kept: [Override] = keepsOverrides ? overrides.all.filter { !served.contains($0.id) } : []
         reset(to: memory, in: eras)
         runState.announcesEra = hasDecided
         if wasOnDemand { awaitMiningMode() }
         note(.rolledBack(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
         beginEra()
+        if !kept.isEmpty { overridden(by: kept) }
         if !restoring.isEmpty { overridden(by: overrides.numbered(restoring, by: address, at: time.unixMilliseconds)) }
-    }
-
-    mutating func beginReplay(_ queue: ReplayQueue) {
-        replay = queue
-        if !queue.overrides.isEmpty { overridden(by: queue.overrides) }
-        endIdleness()
-    }
-
-    /// Whether kept transactions make the next block due.
-    var isReplayDue: Bool { !replay.isEmpty && clock.rhythm != .byHand }
-
-    /// A validator that has missed the discarded blocks does not know their order, so the next proposer takes its turn.
-    /// Later rounds accept any order, because the chain must continue even if the validators' queues differ.
-    func objection(toOrderOf candidate: QBFT.Candidate) -> String? {
-        guard let batch = nextReplay, !candidate.isReproposal, candidate.round <= consensus.committee.faultTolerance
-        else { return nil }
-        let reason: String = "it changes the order of the kept transactions"
-        var rest: ArraySlice<Transaction> = candidate.block.transactions[...]
-        let mayOmit: Bool = nextOverrides.isFull
-        for entry in batch.transactions {
-            if rest.first?.hash == entry.transaction.hash {
-                rest.removeFirst()
-            } else if !mayOmit, pool.contains(entry.transaction.hash),
-                pool.account(entry.sender)?.nonce == entry.transaction.nonce
-            {
-                return reason
-            }
-        }
-        return rest.isEmpty && candidate.block.extension.cheats.overrides.allSatisfy(batch.carries) ? nil : reason
-    }
-
-    /// What the next block repeats. One request to mine includes as much as it can.
-    var nextReplay: ReplayQueue.Batch? {
-        guard !replay.isEmpty else { return nil }
-        return replay.next(
-            gasLimit: nextGasLimit, blobGasLimit: rules.blobs?.gasMax ?? .max, merging: clock.rhythm == .byHand)
     }
 }
 

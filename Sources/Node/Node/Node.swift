@@ -28,7 +28,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var mempool: Mempool
     var overrides: PendingOverrides
     var overrideGossip = OverrideGossip()
-    public internal(set) var replay: ReplayQueue = ReplayQueue()
+    var replay: ReplayState = .init()
     var table: PeerTable
     var sidecars: SidecarState
     var sync = SyncState()
@@ -132,7 +132,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .storageFailed(let reason): halt(because: reason)
         case .found(let block): take(block)
         case .decided(let decision, let changes): decided(decision, restoring: changes)
-        case .replay(let queue): beginReplay(queue)
+        case .replay(let event): handle(event)
         case .requested(let hashes): clientRequests = ClientRequests(stored: hashes)
         case .survey: askForPeers(table.numbers)
         // Each response ends with the peer's head.
@@ -141,10 +141,12 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .linksAwaited(let endpoints):
             table.retryNow(endpoints)
             openMissingLinks()
-        case .dropped(let hashes): drop(hashes)
+        case .dropped(let hashes):
+            drop(hashes)
+            forgetReplay(of: hashes)
         case .coalescing(let isOn): setCoalescing(isOn)
         case .overridden(let new): overridden(by: new)
-        case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
+        case .rolledBack(let tail, let councils, let served): rolledBack(after: tail, councils, served: served)
         case .clockSet(let milliseconds, let skew): time.setWallClock(unixMilliseconds: milliseconds, skew: skew)
         case .rootClockOffset(let milliseconds): followRootClock(offset: milliseconds)
         }
@@ -200,6 +202,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         resumeSidecars()
         haltIfRulesAreUnknown()
         stopIfFrozen()
+        beginReplay()
         beginHeight()
     }
 

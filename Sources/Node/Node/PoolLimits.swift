@@ -1,4 +1,5 @@
 public import Primitives
+import Replays
 
 /// Every limit of a pool, by name, and what it takes at all.
 public struct PoolLimits: Sendable, Hashable {
@@ -45,6 +46,8 @@ public struct PoolLimits: Sendable, Hashable {
     public var dropsUnminable: Bool = false
     /// Whether that includes one that cannot pay the base fee, as in anvil.
     public var dropsUnderpriced: Bool = false
+    /// The entries of the replay queue that a node has in memory.
+    public var replayBatchMax: Int = ReplayBatch.countMax
     /// The number of transactions in a block that automine starts.
     public var autominedMax: Int = .max
 

@@ -5,7 +5,7 @@ import Crypto
 public import FaultProofs
 import Incidents
 import JSON
-import NodeAPI
+package import NodeAPI
 public import Primitives
 
 // Each requirement of `ChainView` as JSON-RPC.
@@ -157,19 +157,9 @@ extension ChainClient: ChainView {
 
 // Requests that only commands need.
 extension ChainClient {
-
-    /// The hashes of a block's transactions, and the last height of its run. Nil if the chain has no such block.
-    package func transactionHashes(at height: Height) async throws(ChainError) -> (hashes: [Hash32], last: Height)? {
-        try await request(EthAPI.block(.height(height))).map { ($0.transactions, $0.lastHeightOfRun) }
-    }
-
     /// Rolls the whole network back, and returns the participants that will follow later.
-    package func rollBack(
-        to height: Height, without removed: [Address], keepsTransactions: Bool, keepsBranch: Bool = false
-    ) async throws(ChainError) -> [Absence] {
-        var order: RollbackOrder = .init(to: .height(height), without: removed, keepsTransactions: keepsTransactions)
-        order.keepsBranch = keepsBranch
-        return try await requestOnce(RollbackAPI.rollBack(order)).absent
+    package func rollBack(_ order: RollbackOrder) async throws(ChainError) -> [Absence] {
+        try await requestOnce(RollbackAPI.rollBack(order)).absent
     }
 
     /// The balances of many accounts, in few requests.

@@ -22,7 +22,7 @@ extension RPCMethod {
 extension Coordinator {
     var methods: [RPCMethod] {
         [.position { await self.report(on: $0) }, waitMethod, changeMethod, flushMethod] + incidentMethods
-            + forgeries.methods
+            + forgeries.methods + host.replayMethods
     }
 
     private func report(on request: PositionRequest) async -> PositionReport {

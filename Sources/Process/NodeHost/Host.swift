@@ -49,10 +49,8 @@ actor Host {
     var linkDisturbances: [ActiveDisturbance] = []
     /// Peers repeat their holds, so one at a time is enough, and the disk's queue stays short.
     var isStoringSnapshotHold: Bool = false
-    let replayFile: ReplayFile
+    let requestsFile: RequestsFile
     let sidecarStore: SidecarStore
-    /// True at the start, when a file may be left over.
-    var hasStoredReplay: Bool = true
     nonisolated let gate: WorkGate
     let crew: Crew
     let patience: DiskPatiences
@@ -95,15 +93,15 @@ actor Host {
     var isLookingAhead: Bool = false
     /// How many proofs of clients are being verified.
     var submittedProofsOpen: Int = 0
-    var stranded = StrandedTransactions()
 
     init(
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
         journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
-        gate: WorkGate, replayFile: ReplayFile, injections: InjectionJournal, sidecarStore: SidecarStore, log: Logger
+        gate: WorkGate, requestsFile: RequestsFile, injections: InjectionJournal, sidecarStore: SidecarStore,
+        log: Logger
     ) {
-        (self.gate, self.replayFile, self.injections) = (gate, replayFile, injections)
+        (self.gate, self.requestsFile, self.injections) = (gate, requestsFile, injections)
         (self.loop, self.sidecarStore) = (loop, sidecarStore)
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
@@ -251,6 +249,7 @@ actor Host {
         case .storeRecord(let key, let record):
             ledger.update(
                 { try $0.setRecord(record?.rlp, ofHeight: key.height, inEra: key.era) }, orElse: { self.report($0) })
+        case .replay(let action): perform(action)
         case .sidecar(let action): perform(action)
         case .rollBack(let eras): rollBack(by: eras)
         case .storeRequests(let hashes): store(requests: hashes)
@@ -333,12 +332,7 @@ actor Host {
         ledger.append(block, isMoreComing: node.isCatchingUp, isSyncing: syncReport != nil) {
             self.post(.storageFailed($0))
         }
-        let hasOverrides: Bool = !block.block.extension.cheats.overrides.isEmpty
-        if node.replay.isEmpty, hasStoredReplay || hasOverrides || !block.block.transactions.isEmpty {
-            recallStranded()
-        }
-        if node.replay.isEmpty, hasStoredReplay { onceStored { $0.store($0.node.replay) } }
-        if hasOverrides { onceStored { $0.rewriteOverrides() } }
+        if !block.block.extension.cheats.overrides.isEmpty { onceStored { $0.rewriteOverrides() } }
         runStakingAgent()
     }
 
@@ -458,7 +452,6 @@ actor Host {
     private func drop(_ hashes: [Hash32]) async -> Int {
         guard !hashes.isEmpty else { return 0 }
         handle(.dropped(hashes))
-        if hasStoredReplay { store(node.replay) }
         rewriteJournal()
         await journal?.settled()
         return hashes.count

@@ -43,7 +43,7 @@ struct HostOverrides: OverrideService {
     }
 
     func fixNextBlock(_ transactions: [SentTransaction]) async {
-        await host.handle(.replay(ReplayQueue(block: transactions)))
+        await host.handle(.replay(.fixedBlock(transactions)))
     }
 
     func clock() async -> PendingClock {

@@ -6,6 +6,7 @@ import FaultProofs
 import NIOCore
 import Node
 import Primitives
+import Replays
 import Storage
 import Synchronization
 import Validation
@@ -151,34 +152,43 @@ actor LedgerWorker {
 
     /// Goes back to the last block that the chain shares with `eras`.
     nonisolated func rollBack(
-        by eras: Eras, _ filter: ReplayFilter,
+        by eras: Eras, keeping kept: KeptWork,
         then answer: @escaping @Sendable (Result<RolledBackChain, StorageError>) -> Void
     ) {
-        enqueue { answer($0.rolledBack(by: eras, filter)) }
+        enqueue { answer($0.rolledBack(by: eras, keeping: kept)) }
     }
 
-    private func rolledBack(by eras: Eras, _ filter: ReplayFilter) -> Result<RolledBackChain, StorageError> {
+    private func rolledBack(by eras: Eras, keeping kept: KeptWork) -> Result<RolledBackChain, StorageError> {
         console?.drain()
         do throws(StorageError) {
             let left = try board.rollingBack { () throws(StorageError) in
                 let tick: () -> Void = { self.rollbackSteps.add(1, ordering: .relaxed) }
                 let left = try store.reportingProgress(to: tick) { () throws(StorageError) in
-                    try store.rollBack(by: eras, transactionsMax: ReplayQueue.transactionsMax)
+                    try store.rollBack(by: eras, keeping: kept)
                 }
                 board.rolledBack(to: store.head.height, by: eras)
                 return left
             }
             unrepeatable = []
             console?.written(through: store.writtenHeight)
-            var end: RolledBackChain = RolledBackChain(
-                head: store.head, councils: try store.councils(since: board.chain.genesis))
-            if eras.latest?.keepsTransactions == true {
-                let rules: ChainRules = board.chain.inForce(after: store.head.extension).rules
-                end.keep(left, filter) { try? $0.sender(under: rules, knowing: board.signers) }
-            }
-            return .success(end)
+            let councils: ProvenCouncils = try store.councils(since: board.chain.genesis)
+            return .success(RolledBackChain(head: store.head, councils: councils, discarded: left))
         } catch {
             return .failure(error)
+        }
+    }
+
+    nonisolated func run(
+        _ step: ReplayStep, then answer: @escaping @Sendable (Result<ReplayProgress, StorageError>) -> Void
+    ) {
+        enqueue { worker in answer(Result { () throws(StorageError) in try worker.progress(of: step) }) }
+    }
+
+    private func progress(of step: ReplayStep) throws(StorageError) -> ReplayProgress {
+        let chain: ChainSpec = hostedForBuilding.spec
+        let rules: ChainRules = chain.inForce(after: store.head.extension).rules
+        return try store.run(step, of: chain) { transaction throws(TransactionError) in
+            try transaction.sender(under: rules, knowing: board.signers)
         }
     }
 

@@ -91,6 +91,9 @@ package struct NodeDisk {
             try chain.rules.hasOverrides
             ? TransactionJournal.openOverrides(
                 in: settings.dataDirectory, era: chain.eras.identity.genesis, besides: store) : nil
+        try migrateReplayFile(
+            in: settings.dataDirectory, era: chain.eras.identity.genesis,
+            overrides: overrides?.pending.sorted { $0.id < $1.id } ?? [], to: store)
         return NodeDisk(
             store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.list,
             journal: journal?.journal,

@@ -99,12 +99,9 @@ package struct RunningNode: Sendable {
         let (readers, rpcReaders) = (try pool(), try pool())
         let injections = try InjectionFile(in: settings.dataDirectory)
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
-        let replayFile: ReplayFile = .init(in: settings.dataDirectory)
-        let replay: ReplayQueue = try replayFile.read(era: chain.eras.identity.genesis, on: disk.store.view)
-        let requests: [Hash32]? = try replayFile.requests(era: chain.eras.identity.genesis)
+        let requests: [Hash32]? = try RequestsFile(in: settings.dataDirectory).read(era: chain.eras.identity.genesis)
         var process = assemble(settings, chain, key, disk, board, readers, origin, neighbours, log)
         // The host holds these back until it has started.
-        if !replay.isEmpty { await process.host.handle(.replay(replay)) }
         if let requests { await process.host.handle(.requested(requests)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
         if settings.allowFaultInjection { await process.host.resume(injections) }
@@ -151,7 +148,7 @@ package struct RunningNode: Sendable {
             votes: votes,
             journal: journal(of: disk, on: journalLoop, log),
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
-            board: board, gate: WorkGate(settings), replayFile: ReplayFile(in: settings.dataDirectory),
+            board: board, gate: WorkGate(settings), requestsFile: RequestsFile(in: settings.dataDirectory),
             injections: InjectionJournal(in: settings.dataDirectory), sidecarStore: disk.sidecars, log: log)
         let events = HostNetwork(host: host, members: neighbours)
         var configuration = NetworkConfiguration(

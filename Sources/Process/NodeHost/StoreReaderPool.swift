@@ -137,19 +137,6 @@ package final class StoreReaderPool: Sendable {
         }
     }
 
-    /// All of them if the store cannot be read.
-    func lackingCode(_ accounts: Set<Address>) -> Set<Address> {
-        guard !accounts.isEmpty else { return [] }
-        let found = readOrReport { (view) throws(StorageError) in
-            var missing: Set<Address> = []
-            for address in accounts where try state(of: view).account(address)?.hasCode != true {
-                missing.insert(address)
-            }
-            return missing
-        }
-        return found ?? accounts
-    }
-
     /// The latest state. Nobody asks it for the hash of a block.
     private func state(of view: StoreView) -> BlockState<PastState> {
         BlockState(

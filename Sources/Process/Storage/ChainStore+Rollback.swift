@@ -1,42 +1,33 @@
 public import Chain
-import EVM
 public import Primitives
+public import Replays
 
 // The chain goes on from a block of its past.
 extension ChainStore {
-    /// What a replay needs of the blocks that a rollback has discarded. It is empty unless transactions are kept.
-    public struct DiscardedBlocks: Sendable {
-        /// The first one, and those with transactions or cheat codes.
-        public var blocks: [Block] = []
-        /// The same for the sealed blocks from an invalid one on, which this node has not executed.
-        public var followed: [Block] = []
-        /// The accounts that those blocks had changed and that had code.
-        public var contracts: Set<Address> = []
-        static let changedAccountsMax = 65_536
-    }
-
     /// Goes back to the last block that the chain shares with `eras`, and keeps those decisions.
     ///
     /// Blocks above are kept aside, the latest `EraTable.leftBlocksMax` of them. Proven faults stay. It takes time and room
     /// by what those blocks have changed; a crash leaves the chain as it was or as it shall be.
     ///
-    /// - Parameter transactionsMax: Once the result has this many transactions, later blocks count only for their cheat codes.
-    public func rollBack(by eras: Eras, transactionsMax: Int = 0) throws(StorageError) -> DiscardedBlocks {
+    /// If the rollback keeps transactions, the same write puts all discarded blocks and `kept` into the replay queue.
+    public func rollBack(by eras: Eras, keeping kept: KeptWork = KeptWork()) throws(StorageError) -> DiscardedBlocks {
         try writeHeld()
-        let change = EraChange(from: try self.eras(of: eras.genesis), to: eras)
-        let (newHead, discarded) = try database.reading { () throws(StorageError) in
+        let known: Eras = try self.eras(of: eras.genesis)
+        let change = EraChange(from: known, to: eras)
+        let newHead: ChainHead = try database.reading { () throws(StorageError) in
             let view = view
             let shared = try change.old.lastShared(with: change.new, head: head.height) {
                 (height) throws(StorageError) in try view.hash(at: height)
             }
             let target: Height = max(shared, try view.pin()?.number ?? 0)
             guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
-            guard eras.latest?.keepsTransactions == true else { return (newHead, DiscardedBlocks()) }
-            return (newHead, try replayInputs(above: target, transactionsMax: transactionsMax))
+            return newHead
         }
         try state.prepareRewind(to: newHead.height)
         let (target, before): (Height, StoreView) = (newHead.height, view)
         let endsSnapshot: Bool = history.snapshot?.isValid(in: eras) == false
+        let recorder: ReplayRecorder? = .init(from: known, to: eras, at: target, keeping: kept)
+        var discarded: DiscardedBlocks = .init()
         try state.rewind(to: target) { () throws(StorageError) in
             try before.keepLatestBlocks(above: target)
             try before.deleteIndexEntries(above: target)
@@ -48,45 +39,18 @@ extension ChainStore {
             if history.oldest > 0 { try tables.meta.set(.historyStart, min(history.oldest, target)) }
             if isHistoryHeld { try tables.meta.set(.historyHeld, 0) }
             if endsSnapshot { try tables.meta.set(.snapshotHold, Bytes()) }
+        } after: { () throws(StorageError) in
+            discarded = try enqueueBlocks(above: target, in: before, by: recorder)
         }
         if endsSnapshot { state.recent.window.snapshot = nil }
         knownEras = eras
+        mayReplay = recorder != nil
         if let record = change.next, record.height == target, !mayFollow {
             knownCouncils?.begin(record)
         } else {
             knownCouncils = nil
         }
         went(backTo: newHead)
-        return discarded
-    }
-
-    private func replayInputs(above target: Height, transactionsMax: Int) throws(StorageError) -> DiscardedBlocks {
-        let view = view
-        var (discarded, room, next): (DiscardedBlocks, Int, Height) = (.init(), transactionsMax, target + 1)
-        func add(_ outline: BlockOutline) throws(StorageError) {
-            // After a gap in the followed blocks, the order is not known.
-            guard case let height = outline.height, height == next else { return }
-            next = height + 1 &+ outline.extension.runLength
-            guard
-                height == target + 1 || (outline.hasTransactions && room > 0)
-                    || !outline.extension.cheats.overrides.isEmpty
-            else { return }
-            let isFollowed: Bool = height > head.height
-            guard let block = try isFollowed ? view.followed(at: height).first?.block : view.block(at: height) else {
-                throw view.missing("block \(height)")
-            }
-            room -= block.transactions.count
-            if isFollowed { discarded.followed.append(block) } else { discarded.blocks.append(block) }
-        }
-        try tables.blocks.scan(above: target, add)
-        guard next > head.height else { throw view.missing("block \(next)") }
-        if mayFollow { try tables.reports.scanFollowed(above: head.height, add) }
-        var changed: [Address] = try tables.history.accountsChanged(
-            above: target, through: flushedHeight, countMax: DiscardedBlocks.changedAccountsMax)
-        for block in view.recent where block.height > target { changed += block.changes.accounts.map(\.address) }
-        for address in Set(changed) where try view.account(address, at: stateHeight)?.hasCode == true {
-            discarded.contracts.insert(address)
-        }
         return discarded
     }
 

@@ -60,6 +60,8 @@ public final class ChainStore {
     var knownCouncils: ProvenCouncils?
     /// See `holdHistory`.
     var isHistoryHeld: Bool
+    /// False once the replay queue is known to have no open entry.
+    var mayReplay: Bool = true
 
     /// Opens what `ChainStore.open` has checked.
     init(opened: OpenedChain) {
@@ -133,7 +135,7 @@ public final class ChainStore {
     }
 
     private func write(_ blocks: [SealedBlock]) throws(StorageError) {
-        try database.transaction { () throws(StorageError) in
+        mayReplay = try database.transaction { () throws(StorageError) in
             for block in blocks {
                 try tables.blocks.insert(
                     block.block, certificate: block.certificate, receipts: block.validated.receipts,
@@ -143,6 +145,7 @@ public final class ChainStore {
                 }
                 if mayFollow { try tables.reports.forgetFollowed(through: block.block.number) }
             }
+            return try settleReplay(by: blocks)
         }
         if mayFollow || blocks.contains(where: { $0.block.extension.nextCouncil != nil }) { knownCouncils = nil }
         held = []

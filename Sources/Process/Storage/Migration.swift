@@ -89,6 +89,7 @@ struct Migration {
                 ]
             },
             rewrite: { (database, context) throws(StorageError) in try moveAccountTrie(database, context) }),
+        Migration(version: 6, change: "adds the replay queue") { (_) throws(StorageError) in [Schema.replay] },
     ]
 
     static let oldestVersion = all.map(\.version).min() ?? Schema.version

@@ -3,7 +3,7 @@ internal import Platform
 /// How the chain lies in its file. `sqlite3 chain.sqlite .schema` prints these comments: they are the manual.
 enum Schema {
     /// Raised whenever a table comes, goes or changes its meaning, together with a `Migration` that leads here.
-    static let version = 6
+    static let version = 7
     /// "FTWR", in the file's header: tells a chain from any other SQLite file.
     static let applicationID: Int32 = 0x4654_5752
 
@@ -115,6 +115,8 @@ enum Schema {
         \(councils)
 
         \(eras)
+
+        \(replay)
 
         CREATE TABLE faults( -- Fault proofs that this node has verified.
             id BLOB PRIMARY KEY, -- keccak256(proof)
@@ -269,6 +271,24 @@ enum Schema {
             height INTEGER PRIMARY KEY,
             lead INTEGER NOT NULL -- the offset
         ) STRICT;
+        """
+
+    /// Since version 7.
+    static let replay: String = """
+        CREATE TABLE replay( -- What the latest rollback has discarded and kept, and what has become of it.
+            position INTEGER PRIMARY KEY, -- the order of the replay
+            batch INTEGER NOT NULL, -- rows with one number are replayed in one block
+            state TEXT NOT NULL, -- waiting, deferred, included or dropped; pending: it was in the pool
+            is_override INTEGER NOT NULL, -- 1 for a cheat code, whose row is deleted once a block applies it
+            hash BLOB NOT NULL, -- of the transaction; for a cheat code, its id
+            content BLOB NOT NULL, -- the envelope, or the cheat code's RLP; empty once included
+            traits INTEGER NOT NULL, -- the sum of 1: its recipient had code; 2: no client had sent it to this node;
+                -- 4: it was below the base fee of its block
+            height INTEGER, -- the block that included it, or after which it was dropped
+            reason TEXT -- why it was dropped
+        ) STRICT;
+        CREATE INDEX replay_by_hash ON replay(hash);
+        CREATE INDEX replay_by_state ON replay(state);
         """
 
     /// How the owning connection works.

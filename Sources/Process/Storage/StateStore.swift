@@ -253,18 +253,27 @@ final class StateStore {
     /// Makes the state what it was after block `target`, in one transaction. The cost depends only on what the blocks above
     /// have changed. Their unflushed state is dropped from memory and never written.
     ///
-    /// - Parameter writeMore: Writes what must be there with it or not at all.
-    func rewind(to target: Height, with writeMore: () throws(StorageError) -> Void) throws(StorageError) {
-        guard target < height else { return try database.transaction(writeMore) }
+    /// - Parameters:
+    ///   - writeFirst: Begins that transaction, and can still read the state that is undone.
+    ///   - writeMore: Writes what must be there with it or not at all.
+    func rewind(
+        to target: Height, with writeMore: () throws(StorageError) -> Void,
+        after writeFirst: () throws(StorageError) -> Void = {}
+    ) throws(StorageError) {
+        func writeBoth() throws(StorageError) {
+            try writeFirst()
+            try writeMore()
+        }
+        guard target < height else { return try database.transaction(writeBoth) }
         let blocks = recent.all
         let kept = Array(blocks.prefix { $0.height <= target })
         // A reader that took the list before this, and opens the file after it, starts again.
         recent.replace(by: kept, stateHeight: target)
         do throws(StorageError) {
             if target < flushedHeight {
-                try rewindFile(to: target, with: writeMore)
+                try rewindFile(to: target, after: writeFirst, with: writeMore)
             } else {
-                try database.transaction(writeMore)
+                try database.transaction(writeBoth)
             }
         } catch {
             recent.replace(by: blocks, stateHeight: height)
@@ -289,13 +298,17 @@ final class StateStore {
     }
 
     /// Undoes the flushed blocks above `target`.
-    private func rewindFile(to target: Height, with writeMore: () throws(StorageError) -> Void) throws(StorageError) {
+    private func rewindFile(
+        to target: Height, after writeFirst: () throws(StorageError) -> Void,
+        with writeMore: () throws(StorageError) -> Void
+    ) throws(StorageError) {
         let view = StoreView(tables: tables, recent: [], flushedHeight: flushedHeight)
         try view.checkState(at: target)
         let latest = TrieHistoryTables.Checkpoint(
             height: flushedHeight, root: flushedRoot, moment: flushedHeight + lead)
         let newLead = latest.moment + 1 - target
         flushedRoot = try database.transaction { () throws(StorageError) in
+            try writeFirst()
             let tries = try Undo(view: view, checkpoint: latest, height: target).tries(changesMax: .max - 1)
             for address in try tables.history.accountsChanged(above: target, through: flushedHeight, countMax: .max) {
                 accounts.invalidate(address)

@@ -14,6 +14,7 @@ final class Tables {
     let votes: VoteTable
     let councils: CouncilTable
     let eras: EraTable
+    let replay: ReplayTable
     let logs: LogIndexTable
     let database: Database
     let path: String
@@ -29,6 +30,7 @@ final class Tables {
         votes = VoteTable(database)
         councils = CouncilTable(database)
         eras = EraTable(database)
+        replay = ReplayTable(database)
         logs = LogIndexTable(database)
     }
 }

@@ -33,20 +33,8 @@ extension NetworkView {
 }
 
 extension LocalNetwork {
-    /// Nil if this directory lacks the node's database.
-    private func reader(of node: NodeRecord) throws -> StoreReader? {
-        let path: String = "\(folder.directory(of: node.name))/data/chain.sqlite"
-        return System.exists(path) ? try StoreReader(path: path) : nil
-    }
-
     func convictions(inDatabaseOf node: NodeRecord) throws -> [StoredConviction]? {
         try reader(of: node)?.read { view throws(StorageError) in try view.newestFaults(countMax: .max) }
             .map { StoredConviction(height: $0.height, guilty: $0.guilty, rule: $0.rule) }
-    }
-
-    /// Nil also for a damaged database, because `recover --without` must work after a validator's disk has failed.
-    func era(inDatabaseOf node: NodeRecord) -> UInt64? {
-        let identity: ChainIdentity = .init(chainID: record.chainID, genesis: record.genesisHash)
-        return try? reader(of: node)?.read { view throws(StorageError) in try view.eras(of: identity).latest?.era }
     }
 }

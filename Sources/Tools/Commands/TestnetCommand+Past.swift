@@ -15,7 +15,9 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         discussion: """
             The chain is rolled back to the last good block. Validators that are proven guilty are removed from the \
             council and continue as observers. `add validator NAME` votes one back in. Transactions from the discarded \
-            blocks return to the transaction pool. It fails if the chain is stalled afterwards.
+            blocks run again, and those that cannot are listed with the reason. The exit code is 2 if some are still \
+            undecided after 30 s without progress, or if the chain is stalled afterwards. Run the command again to \
+            continue waiting.
             """)
 
     @Flag(
@@ -46,12 +48,7 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         var branchHead: Height?
         if let preferred { branchHead = try await way.head(ofBranchAt: preferred, in: await network.diagnosis()) }
         guard let (common, guilty) = plan else {
-            say("nothing to recover from: no node has halted because of a fault")
-            let diagnosis: Diagnosis = await network.diagnosis()
-            if diagnosis.cause != nil { say(network.pastable(diagnosis.text)) }
-            return Verdict(
-                diagnosis.isLive || dryRun ? .yes : .no,
-                document: ["recovered": false, "height": .null, "removed": .array([]), "dropped": .array([])])
+            return try await reportEarlierRecovery(way, in: network)
         }
         let (height, names): (Height, String) = (branchHead ?? common, guilty.map(\.name).listing)
         let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
@@ -77,6 +74,20 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         return try await report(outcome, removing: guilty, in: network)
     }
 
+    /// An earlier command may have ended before its replay did.
+    private func reportEarlierRecovery(_ way: NetworkRollback, in network: any NetworkView) async throws -> Verdict {
+        say("nothing to recover from: no node has halted because of a fault")
+        let diagnosis: Diagnosis = await network.diagnosis()
+        if diagnosis.cause != nil { say(network.pastable(diagnosis.text)) }
+        let document: JSONValue = ["recovered": false, "height": .null, "removed": .array([]), "dropped": .array([])]
+        guard !dryRun, diagnosis.isLive else { return Verdict(dryRun ? .yes : .no, document: document) }
+        guard diagnosis.era > 0 else { return Verdict(.yes, document: document) }
+        let replay: ReplayAccount = try await interruptible { () throws(TestnetError) in try await way.awaitReplay() }
+        replay.tell(of: "the latest rollback", in: network)
+        let fields: [String: JSONValue] = replay.discarded > 0 ? replay.fields : [:]
+        return Verdict(replay.isComplete ? .yes : .unknown, document: document.setting(fields))
+    }
+
     private func warnOfConsequences(removing guilty: [NodeRecord], in network: any NetworkView) throws {
         let away: [String] = network.record.council.filter {
             network.presence(of: $0) != .running && !guilty.contains($0)
@@ -99,8 +110,7 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
             outcome.hasNextBlock
                 ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
                 : outcome.text(of: prefer == nil ? "rolled back to" : "kept the branch up to"))
-        outcome.tellOfTransactions()
-        for hash in outcome.dropped { say("transaction \(hash) has lost a double spend") }
+        outcome.replay.tell(of: "the discarded blocks", in: network)
         await network.updateDisruptionBudget { say($0) }
         let lost: [NodeRecord] = try network.local?.forgetLost(among: guilty) ?? []
         if !lost.isEmpty { say("took \(lost.map(\.name).enumeration) off the list of nodes, for lack of a directory") }
@@ -110,8 +120,9 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
         let document: JSONValue = JSONValue.object(outcome.fields).setting([
-            "recovered": true, "removed": .texts(guilty.map(\.name)), "dropped": .texts(outcome.dropped),
+            "recovered": true, "removed": .texts(guilty.map(\.name)),
         ])
+        guard outcome.replay.isComplete else { return Verdict(.unknown, document: document) }
         // On a chain that mines on request, no next block has shown that the council works.
         guard !outcome.hasNextBlock, case let diagnosis = await network.diagnosis(), diagnosis.stall?.canAgree == false
         else { return Verdict(.yes, document: document) }
@@ -143,19 +154,19 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
     }
 }
 
-struct RollbackCommand: ActionCommand, ResultCommand {
+struct RollbackCommand: ActionCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback", abstract: "Roll back the chain to an earlier block and continue from there.",
         discussion: "Stopped nodes roll back when they start again.")
 
     @Argument(help: "The last block to keep.")
     var height: UInt64
-    @Flag(help: "Return the transactions of the discarded blocks to the transaction pool.")
+    @Flag(help: "Run the transactions of the discarded blocks again, as `recover` does.")
     var keepTransactions = false
     @OptionGroup var options: NetworkOptions
     @OptionGroup var format: FormatOptions
 
-    func result() async throws -> JSONValue {
+    func verdict() async throws -> Verdict {
         let network: any NetworkView = try await options.open()
         let way = NetworkRollback(network)
         let (height, keeps) = (height, keepTransactions)
@@ -163,15 +174,15 @@ struct RollbackCommand: ActionCommand, ResultCommand {
             try await way.rollBack(from: height, keepsTransactions: keeps)
         }
         say(outcome.text(of: "rolled back to"))
-        outcome.tellOfTransactions()
+        outcome.replay.tell(of: "the discarded blocks", in: network)
         await network.updateDisruptionBudget { say($0) }
-        return .object(outcome.fields)
+        return Verdict(outcome.replay.isComplete ? .yes : .unknown, document: .object(outcome.fields))
     }
 }
 
 extension NetworkRollback.Outcome {
     fileprivate var fields: [String: JSONValue] {
-        ["height": .integer(height), "absent": absent.json, "keptTransactions": .integer(transactions.1)]
+        replay.fields.merging(["height": .integer(height), "absent": absent.json]) { _, own in own }
     }
 
     fileprivate var nodes: String {
@@ -180,14 +191,5 @@ extension NetworkRollback.Outcome {
 
     fileprivate func text(of action: String) -> String {
         "\(action) block \(height) on \(nodes) in \(duration.seconds(digits: 2)) s"
-    }
-
-    fileprivate func tellOfTransactions() {
-        let (left, kept) = transactions
-        guard left > 0 else { return }
-        say(
-            "\(kept.grouped) of \(left.counted("transaction")) from the discarded blocks "
-                + "\(kept == 1 ? "is" : "are") pending or included again"
-                + (kept < left ? "; the rest will be retried, in case they depend on these" : ""))
     }
 }

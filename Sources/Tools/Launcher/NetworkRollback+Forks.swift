@@ -46,49 +46,35 @@ extension NetworkRollback {
         }
         return status.headHeight
     }
+}
 
-    /// How many of these transactions are pending or included at some node. Each node keeps those of its own branch.
-    func countKnown(_ hashes: [Hash32], among nodes: [NodeRecord]) async throws(ChainError) -> Int {
-        var unknown: [Hash32] = hashes
-        for node in nodes where !unknown.isEmpty {
-            let found: [JSONValue] = try await network.chainClient(of: node).request(
-                unknown.map { EthAPI.transaction($0).raw })
-            unknown = zip(unknown, found).filter(\.1.isNull).map(\.0)
+extension Diagnosis {
+    /// The number of the latest rollback that a responding node has followed.
+    package var era: UInt64 { survey.nodes.compactMap(\.status?.era).max() ?? 0 }
+
+    /// For each responding node, the others that have all the blocks that a rollback would discard on it.
+    func standIns(in fork: Conflicts?) -> [String: [String]] {
+        var standIns: [String: [String]] = [:]
+        for node in current {
+            guard let own = node.status else { continue }
+            let branch: [String]? = fork?.branches.first { $0.nodes.contains(node.name) }?.nodes
+            standIns[node.name] = current.filter { other in
+                guard let status = other.status, other.name != node.name else { return false }
+                // The signers of an invalid block continue, and a node that has halted only follows them.
+                guard fork != nil else { return own.stopped != nil || status.stopped == nil }
+                return branch.map { $0.contains(other.name) && status.headHeight >= own.headHeight } ?? true
+            }.map(\.name)
         }
-        return hashes.count - unknown.count
+        return standIns
     }
 }
 
 extension Conflicts {
-    /// The transactions of all branches, but for those in the blocks of the preferred node up to `height`.
-    func transactions(notThrough height: Height, of preferred: String?) -> [Hash32] {
-        let kept: Set<Hash32> = transactions(through: height, of: preferred)
-        return branches.flatMap(\.blocks).flatMap(\.transactions).map(\.hash).filter { !kept.contains($0) }
-    }
-
-    private func transactions(through height: Height, of node: String?) -> Set<Hash32> {
-        let blocks: [StoredBranch.Block] = branches.first { $0.nodes.contains { $0 == node } }?.blocks ?? []
-        return Set(blocks.filter { $0.height <= height }.flatMap(\.transactions).map(\.hash))
-    }
-
     /// The transactions that lose if the blocks of this node up to `height` stay.
     package func losers(preferring node: String, through height: Height) -> [Hash32] {
-        doubleSpends.losers(to: transactions(through: height, of: node))
-    }
-}
-
-extension [Conflicts.DoubleSpend] {
-    /// A double spend without an included transaction has no loser yet.
-    fileprivate func losers(to included: Set<Hash32>) -> [Hash32] {
-        map { $0.transactions.compactMap(\.?.hash).distinct }.filter { $0.contains(where: included.contains) }
-            .flatMap { $0.filter { !included.contains($0) } }
-    }
-}
-
-extension ChainClient {
-    func losers(of spends: [Conflicts.DoubleSpend]) async throws(ChainError) -> [Hash32] {
-        let hashes: [Hash32] = spends.flatMap(\.transactions).compactMap(\.?.hash)
-        let receipts: [JSONValue] = try await request(hashes.map { EthAPI.receipt($0).raw })
-        return spends.losers(to: Set(zip(hashes, receipts).filter { !$1.isNull }.map(\.0)))
+        let blocks: [StoredBranch.Block] = branches.first { $0.nodes.contains(node) }?.blocks ?? []
+        let kept: Set<Hash32> = Set(blocks.filter { $0.height <= height }.flatMap(\.transactions).map(\.hash))
+        return doubleSpends.map { $0.transactions.compactMap(\.?.hash).distinct }
+            .filter { $0.contains(where: kept.contains) }.flatMap { $0.filter { !kept.contains($0) } }
     }
 }

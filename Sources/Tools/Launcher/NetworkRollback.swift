@@ -39,12 +39,9 @@ public struct NetworkRollback: Sendable {
         public let hasNextBlock: Bool
         /// From the command until every running node was there.
         public let duration: Duration
-        /// Transactions of the blocks that were left, and how many of them wait for a block again or are in one.
-        public let transactions: (left: Int, kept: Int)
+        package let replay: ReplayAccount
         /// The participants that will follow later, such as those behind a partition.
         package let absent: [Absence]
-        /// The transactions that have lost a double spend.
-        package let dropped: [Hash32]
     }
 
     /// Nodes have so long to make the next block.
@@ -52,8 +49,6 @@ public struct NetworkRollback: Sendable {
     private static let proofDeadline: Duration = .seconds(5)
     /// A ranger that is further behind may not have reached an invalid block yet.
     private static let witnessLagMax: Height = 64
-    /// Transactions of left blocks that are looked after.
-    private static let transactionsMax = 4_096
 
     /// The lowest invalid block or fork of the present era.
     ///
@@ -251,43 +246,77 @@ public struct NetworkRollback: Sendable {
         else {
             throw network.unavailable()
         }
-        let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
         Submissions.label(
             "\(height)", advice: "See in \(network.command("status")) whether the chain continues from block \(height)."
         )
-        do throws(ChainError) {
-            var discarded: [Hash32] = keepsTransactions ? try await transactions(above: common, in: diagnosis) : []
-            if keepsTransactions, let fork { discarded += fork.transactions(notThrough: height, of: preferred?.name) }
-            let absent: [Absence]
-            do throws(ChainError) {
-                absent = try await chain.rollBack(
-                    to: common, without: guilty.map(\.address), keepsTransactions: keepsTransactions,
-                    keepsBranch: preferred != nil)
-            } catch {
-                if case .rejected(let rejection) = error, rejection.data != "incomplete" { Submissions.retractAll() }
-                absent = try await awaitSlowRollback(after: error, through: guide)
-            }
-            // If blocks come by themselves, the next one shows that the council works.
-            let isTimed: Bool = try await chain.miningMode() == .timed && !isIdle
-            if isTimed {
-                do throws(TestnetError) { try await network.requestBlock(height + 1, through: guide) } catch {
-                    throw .failed("cannot request the next block", reason: "\(error)")
-                }
-                for node in running where !absent.contains(where: { $0.name == node.name }) {
-                    try await wait(for: node, above: height)
-                }
-            }
-            let dropped: [Hash32] = try await chain.losers(of: fork?.doubleSpends ?? [])
-            discarded = Array(Set(discarded).subtracting(dropped).prefix(Self.transactionsMax))
-            return Outcome(
-                height: height, hasNextBlock: isTimed, duration: .now - start,
-                transactions: (
-                    discarded.count, try await countKnown(discarded, among: fork == nil ? [guide] : running)
-                ),
-                absent: absent, dropped: dropped)
-        } catch {
-            throw await failure(error, ofRollbackTo: height)
+        var order: RollbackOrder = .init(
+            to: .height(common), without: guilty.map(\.address), keepsTransactions: keepsTransactions)
+        order.keepsBranch = preferred != nil
+        let (absent, witness) = try await carryOut(order, keeping: height, through: guide, after: diagnosis)
+        var replay: ReplayAccount = .init()
+        if keepsTransactions { replay = try await awaitReplay(standIns: diagnosis.standIns(in: fork)) }
+        // A proof shows that there is another branch, and only these nodes can have it.
+        if let fork, fork.branches.count < 2 {
+            replay.silent += fork.unchecked.filter { !guilty.map(\.name).contains($0) && !replay.silent.contains($0) }
         }
+        let awaited: [NodeRecord] = running.filter { node in
+            !absent.contains { $0.name == node.name } && network.presence(of: node) == .running
+        }
+        let isTimed: Bool =
+            isIdle ? false : try await awaitBlock(after: height, on: awaited, through: witness)
+        return Outcome(height: height, hasNextBlock: isTimed, duration: .now - start, replay: replay, absent: absent)
+    }
+
+    /// Returns once the reachable nodes have rolled back.
+    ///
+    /// - Returns: Those that have not, and one that has.
+    private func carryOut(
+        _ order: RollbackOrder, keeping height: Height, through guide: NodeRecord, after before: Diagnosis
+    )
+        async throws(TestnetError) -> (absent: [Absence], witness: NodeRecord)
+    {
+        do throws(ChainError) {
+            return (try await network.chainClient(of: guide, timeout: Self.deadline).rollBack(order), guide)
+        } catch {
+            if case .rejected(let rejection) = error, rejection.data != "incomplete" { Submissions.retractAll() }
+            guard let witness = await witness(ofRollbackAfter: before, despite: error, of: guide) else {
+                throw await failure(error, ofRollbackTo: height)
+            }
+            let absent: [Absence] = try await network.barrier(through: witness, includingServices: true).absent
+            guard !absent.map(\.name).contains(witness.name), await quorumAdvice() == nil else {
+                throw await failure(error, ofRollbackTo: height)
+            }
+            return (absent, witness)
+        }
+    }
+
+    /// A node through which the rollback can be awaited, if it only takes longer than a request may, or if its coordinator
+    /// has crashed after telling the others.
+    private func witness(ofRollbackAfter before: Diagnosis, despite failure: ChainError, of guide: NodeRecord) async
+        -> NodeRecord?
+    {
+        guard case .rejected(let rejection) = failure else {
+            let now: Diagnosis = await network.diagnosis()
+            return failure != .cancelled && now.era > before.era ? network.leader(in: now) : nil
+        }
+        guard rejection.data == "incomplete" else { return nil }
+        guard rejection.message.contains(PositionReport.rollingBack) else {
+            return rejection.message.contains(PositionReport.replaying) ? guide : nil
+        }
+        Console.complain("the nodes are still discarding blocks\n")
+        return guide
+    }
+
+    /// If blocks come by themselves, the next one shows that the council works. Returns whether they do.
+    private func awaitBlock(after height: Height, on nodes: [NodeRecord], through witness: NodeRecord)
+        async throws(TestnetError) -> Bool
+    {
+        let guide: NodeRecord = nodes.contains(witness) ? witness : nodes.first ?? witness
+        let mode = try await onChain { () throws(ChainError) in try await network.chainClient(of: guide).miningMode() }
+        guard mode == .timed else { return false }
+        try await network.requestBlock(height + 1, through: guide)
+        for node in nodes { try await onChain { () throws(ChainError) in try await wait(for: node, above: height) } }
+        return true
     }
 
     private func failure(_ error: ChainError, ofRollbackTo height: Height) async -> TestnetError {
@@ -307,36 +336,6 @@ public struct NetworkRollback: Sendable {
                 + "Otherwise, use `apply-recovery`, whose --exclude removes validators")
     }
 
-    /// Discarding many blocks can take longer than a request may. This waits for as long as the nodes make progress.
-    ///
-    /// - Throws: `failure`, if it has another cause.
-    private func awaitSlowRollback(after failure: ChainError, through guide: NodeRecord)
-        async throws(ChainError) -> [Absence]
-    {
-        guard case .rejected(let rejection) = failure, rejection.data == "incomplete",
-            rejection.message.contains(PositionReport.rollingBack)
-        else { throw failure }
-        Console.complain("the nodes are still discarding blocks\n")
-        func barrier() async throws(ChainError) -> (position: Position, absent: [Absence]) {
-            do throws(TestnetError) {
-                return try await network.barrier(through: guide, includingServices: true)
-            } catch { throw .failed("the rollback is incomplete", reason: "\(error)") }
-        }
-        let (position, absent): (Position, [Absence]) = try await barrier()
-        guard !absent.map(\.name).contains(guide.name), await quorumAdvice() == nil else { throw failure }
-        var request: PositionRequest = .init([position])
-        request.awaitsReplay = true
-        let client: RPCClient = network.client(guide)
-        // The node holds each request until the replay ends, but for at most a second.
-        let isReplayed: Bool = await Poll(every: .milliseconds(50), atMost: Self.deadline).until {
-            await client.reportOrFailure(on: request).progress == .reached
-        }
-        guard isReplayed else {
-            throw .failed("the rollback is incomplete", reason: "the kept transactions are not in blocks yet")
-        }
-        return try await barrier().absent
-    }
-
     /// Explains how to restore the quorum after a rollback. Nil if there is one.
     private func quorumAdvice() async -> String? {
         let diagnosis: Diagnosis = await network.diagnosis()
@@ -354,22 +353,6 @@ public struct NetworkRollback: Sendable {
         throw .failed(
             "\(node.name) has no block above \(height) after \(Self.deadline.text)",
             reason: network.pastable(await network.diagnosis().text))
-    }
-
-    /// The transactions in the blocks above `height`, at the node that has the most blocks.
-    private func transactions(above height: Height, in diagnosis: Diagnosis) async throws(ChainError) -> [Hash32] {
-        guard let node = network.leader(in: diagnosis), let head = diagnosis.head else {
-            throw .unavailable(reason: "see \(network.command("status"))")
-        }
-        let chain: ChainClient = network.chainClient(of: node)
-        var (hashes, last): ([Hash32], Height) = ([], height)
-        while last < head, hashes.count < Self.transactionsMax,
-            let next = try await chain.request(CouncilAPI.skipEmptyBlocks(last)),
-            let block = try await chain.transactionHashes(at: next)
-        {
-            (hashes, last) = (hashes + block.hashes, block.last)
-        }
-        return hashes
     }
 }
 

@@ -112,10 +112,6 @@ extension World {
     mutating func recallDeposits(at index: Int) {
         let entries = machines[index].disk.journal.compactMap { envelope -> OfferedTransaction? in
             guard let entry = entry(for: envelope, at: index) else { return nil }
-            // A real node retries such a call for eight blocks, and drops it then.
-            if let callee = entry.sent.transaction.to, calledContracts.contains(callee), !hasCode(callee, at: index) {
-                return nil
-            }
             return entry.sent.transaction.nonce >= entry.account?.nonce ?? 0 ? entry : nil
         }
         machines[index].disk.journal = entries.map(\.sent.transaction.envelope)

@@ -60,6 +60,7 @@ extension Message {
         case .snapshotHold(let height, let era): 29 ^ height << 8 ^ era << 48
         case .injectionRetry(let id, let height): 30 ^ id << 8 ^ height << 32
         case .admission(let message): 27 ^ UInt64(message.rlp.count) << 8
+        case .replay(let message): 33 ^ UInt64(message.rlp.count) << 8
         case .evidence(let evidence): 19 ^ UInt64(evidence.rlp.count) << 8
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48
         case .overridesReceived(let serial, let height): 18 ^ serial << 8 ^ height << 32

@@ -16,6 +16,7 @@ public struct SimulatedMachine: Sendable {
         package var ledger: MemoryLedger
         var tail: ChainHead
         package var blockCount = 0
+        var replay: SimulatedReplayQueue = .init()
     }
 
     package struct Disk: Sendable {
@@ -47,8 +48,6 @@ public struct SimulatedMachine: Sendable {
         var history: SimulatedHistory = .init()
         /// The overrides that have been pending in this era.
         var overrides: [Override] = []
-        /// What the latest rollback has kept, until blocks include it.
-        var replay: ReplayQueue = ReplayQueue()
         var requests: [Hash32]?
         /// The durable injections of this era that an operator has ordered.
         package var injections: [Injection] = []
@@ -254,6 +253,7 @@ extension SimulatedMachine.Disk {
         store.tail = ChainHead(block.block, certificate: block.certificate)
         blocks.append(block)
         store.blockCount = blocks.count
+        store.replay.settle(by: block.block, wasKept: block.block.number <= eras.latest?.height ?? 0)
         history.advance(toEndOf: blocks)
         safe.append((safeFrom, store))
         // As votes are kept by the file, they go by many at once.

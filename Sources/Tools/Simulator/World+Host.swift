@@ -67,6 +67,7 @@ extension World {
             machines[index].disk.proofs.remove(at: place)
             machines[index].disk.droppedFaults += 1
         case .storeRecord(let key, let record): machines[index].disk.heightRecords[key] = record
+        case .replay(let action): perform(action, of: index)
         case .sidecar(let action): perform(action, of: index)
         case .rollBack(let eras): rollBack(by: eras, at: index)
         case .storeRequests(let hashes): machines[index].disk.requests = hashes
@@ -87,12 +88,12 @@ extension World {
     // MARK: Threads
 
     /// From a pool of threads: answers come in any order.
-    private mutating func answer(_ event: Event, to index: Int) {
+    mutating func answer(_ event: Event, to index: Int) {
         plan(event, for: index, at: now + .milliseconds(generator.pick(1...4)))
     }
 
     /// From the thread for execution and the chain store: answers come in the order of questions.
-    private mutating func answerFromLedger(_ event: Event, to index: Int, after gas: Gas = 0) {
+    mutating func answerFromLedger(_ event: Event, to index: Int, after gas: Gas = 0) {
         machines[index].ledgerFree =
             max(machines[index].ledgerFree, now) + .milliseconds(generator.pick(1...4)) + time(for: gas)
         plan(event, for: index, at: machines[index].ledgerFree)
@@ -176,9 +177,6 @@ extension World {
         machines[index].disk.append(
             CertifiedBlock(block: block.block, certificate: block.certificate),
             leading: ledger(after: block, on: store.ledger), safeFrom: now + .milliseconds(delay))
-        if !machines[index].disk.replay.isEmpty, let rest = machines[index].node?.replay {
-            machines[index].disk.replay = rest
-        }
         runStakingAgent(of: index)
     }
 

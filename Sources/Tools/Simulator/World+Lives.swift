@@ -19,9 +19,6 @@ extension World {
             .recall(machine: index, life: machines[index].life), at: now + .milliseconds(generator.pick(1...20)))
         if machines[index].clockError != 0 { tellClock(to: index) }
         let disk = machines[index].disk
-        if !disk.replay.isEmpty, let stored = try? ReplayQueue(rlp: disk.replay.rlp) {
-            plan(.replay(stored), for: index, at: now)
-        }
         if let requests = disk.requests { plan(.requested(requests), for: index, at: now) }
         if !disk.overrides.isEmpty {
             let applied: Set<UInt64> = Set(disk.blocks.flatMap(\.block.extension.cheats.overrides).map(\.id))

@@ -5,6 +5,7 @@ import EconomyAgents
 import Misconduct
 import Node
 package import Primitives
+import Replays
 import Validation
 
 // The chain goes on from a block of its past: somebody decides it, and each disk goes back.
@@ -102,16 +103,12 @@ extension World {
         }
         machines[index].disk.history.rollBack(to: height)
         oracle.heed(eras)
-        let keepsTransactions = eras.latest?.keepsTransactions ?? true
-        let filter: ReplayFilter = machines[index].node?.replayFilter(for: eras) ?? .none
-        let left: [Block] = (keepsTransactions ? blocks[blocks.count(through: height)...] : []).map { sealed in
-            filter.repeatable(of: sealed.block) { recover($0.envelope)?.sender }
-        }
-        if !keepsTransactions { machines[index].disk.journal = [] }
-        let kept =
-            left.flatMap(\.transactions) + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
-        calledContracts.formUnion(kept.compactMap(\.to).filter { hasCode($0, at: index) })
-        machines[index].disk.rollBack(to: state(after: height, at: index), by: eras, at: now)
+        let (queue, served) = enqueueBlocks(above: height, by: eras, at: index)
+        let pooled: Set<Bytes> = Set(machines[index].node?.keptWork(for: eras).pending.map(\.envelope) ?? [])
+        machines[index].disk.journal.removeAll { !pooled.contains($0) }
+        var store: SimulatedMachine.Store = state(after: height, at: index)
+        store.replay = queue
+        machines[index].disk.rollBack(to: store, by: eras, at: now)
         machines[index].unsynced = []
         if let votes = detection?.votes { detection?.votes = votes.filter { $0.key.machine != index } }
         milestones += 1
@@ -119,31 +116,16 @@ extension World {
         corrupt([index])
         // The thread that rolls back first finishes the blocks that it was asked to build in the old era.
         agenda.plan(
-            .rolledBack(leaving: left, machine: index, life: machines[index].life),
+            .rolledBack(served: served, machine: index, life: machines[index].life),
             at: max(now, machines[index].ledgerFree) + .milliseconds(generator.pick(1...20)))
     }
 
-    func hasCode(_ address: Address, at index: Int) -> Bool {
-        let ledger = machines[index].disk.store.ledger
-        return readingWholeLedger { () throws(StateGap) in try ledger.account(address)?.hasCode == true }
-    }
-
-    /// The disk has gone back: the node begins anew, and what stood in blocks waits again.
-    mutating func beginEra(at index: Int, leaving blocks: [Block]) {
-        var replay: ReplayQueue?
-        if let node = machines[index].node, machines[index].disk.eras.latest?.keepsTransactions == true {
-            let kept: ReplayQueue = ReplayQueue(
-                machines[index].disk.eras.latest?.repeatsBlocks == true ? blocks : [], contracts: calledContracts
-            ) { recover($0.envelope)?.sender }
-            replay = kept.followed(by: node.replay, node.pendingOverrides)
-        }
-        machines[index].disk.replay = replay ?? ReplayQueue()
-        let waiting = blocks.flatMap(\.transactions) + (machines[index].node?.transactionsToKeep ?? [])
+    /// Tells the node that its disk has rolled back.
+    mutating func beginEra(at index: Int, served: Set<UInt64>) {
+        let disk: SimulatedMachine.Disk = machines[index].disk
         machines[index].stakingAgent?.rollBack()
-        let known = Set(machines[index].disk.journal)
-        machines[index].disk.journal += waiting.map(\.envelope).filter { !known.contains($0) }
-        deliver(.rolledBack(machines[index].disk.store.tail, machines[index].disk.councils(since: genesis)), to: index)
-        if let replay { deliver(.replay(replay), to: index) }
+        machines[index].disk.journal = machines[index].node?.transactionsToKeep.map(\.envelope) ?? []
+        deliver(.rolledBack(disk.store.tail, disk.councils(since: genesis), served: served), to: index)
         guard machines[index].isOn else { return }
         agenda.plan(.recall(machine: index, life: machines[index].life), at: now + .milliseconds(10))
     }
@@ -190,7 +172,7 @@ extension SimulatedMachine.Disk {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)
-        (injections, overrides, replay, requests) = ([], [], ReplayQueue(), nil)
+        (injections, overrides, requests) = ([], [], nil)
         archive.removeAll { $0.vote.height > store.tail.height }
     }
 }

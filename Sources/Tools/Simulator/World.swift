@@ -71,8 +71,6 @@ public struct World: Sendable {
     let executions = ExecutionCache()
     /// Transactions that some machine has decoded, with their senders.
     var recovered: [Bytes: SentTransaction] = [:]
-    /// Accounts that had code when a rollback kept a call to them.
-    var calledContracts: Set<Address> = []
     static let recoveredMax = 4_096
     /// The latest sidecars that some machine has verified.
     var verifiedSidecars: [BlobSidecar] = []
@@ -102,7 +100,7 @@ public struct World: Sendable {
         case synced([VoteRecord], era: Hash32, machine: Int, life: Int)
         case dialled(endpoint: String, machine: Int, life: Int)
         /// The disk has gone back to a block of the past; these later blocks are to be replayed.
-        indirect case rolledBack(leaving: [Block], machine: Int, life: Int)
+        indirect case rolledBack(served: Set<UInt64>, machine: Int, life: Int)
         /// A machine takes up again what clients gave it before.
         case recall(machine: Int, life: Int)
         case accident(Accident.Kind)
@@ -256,8 +254,8 @@ public struct World: Sendable {
             deliver(.durable(records), to: machine)
         case .dialled(let endpoint, let machine, let life):
             if machines[machine].life == life { dialled(endpoint, by: machine) }
-        case .rolledBack(let left, let machine, let life):
-            if machines[machine].life == life { beginEra(at: machine, leaving: left) }
+        case .rolledBack(let served, let machine, let life):
+            if machines[machine].life == life { beginEra(at: machine, served: served) }
         case .recall(let machine, let life):
             if machines[machine].life == life { recallDeposits(at: machine) }
         case .accident(let kind): if !isCalm { befall(kind) }

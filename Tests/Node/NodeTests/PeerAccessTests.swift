@@ -51,6 +51,7 @@ import Testing
             .evidence(.unannouncedOverride(block: .zero)), .evidence(.attestation(attestation)),
             .sidecars(.request(transaction: .zero)), .sidecars(.response(transaction: .zero, .constant(1))),
             .sidecars(.absent(transaction: .zero, expiredThrough: 0)),
+            .replay(.available(1)),
             .admission(.request(accounts: [vote.validator], unreached: [])),
             .admission(.report(AdmissionReport(by: vote.validator, height: 1, round: 0))),
             .position([1]), .getHeaders([1, 2]), .headers([]),

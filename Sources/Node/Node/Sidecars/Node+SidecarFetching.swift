@@ -80,7 +80,7 @@ extension Node {
     mutating func advanceSidecars() {
         guard !sidecars.isIdle, runState.isRunning else { return }
         let (proposed, gossiped): (Set<Hash32>, Set<Hash32>) = (
-            Set(sidecars.proposed), Set(sidecars.parked.lazy.flatMap(\.awaited))
+            Set(sidecars.proposed), Set(sidecars.parked.flatMap(\.awaited) + offeredBlobTransactions)
         )
         var (ofProposals, ofGossip, ofBlocks, unneeded): ([Hash32], [Hash32], [Hash32], [Hash32]) = ([], [], [], [])
         for transaction in sidecars.fetches.keys {

@@ -66,6 +66,7 @@ extension Node {
             sidecars.index.hold(held, at: now)
             sidecars.fetches[held.transaction] = nil
             if sidecars.index.inclusions[held.transaction] == nil { sidecars.lastArrival = now }
+            if replay.offers.current != nil { endIdleness() }
         case .invalid(let offer, let why):
             guard let peer = offer.peer else { return note(.remark("an invalid sidecar was not stored: \(why)")) }
             sidecars.fetches[offer.transaction]?.verifying.remove(peer)
@@ -153,9 +154,10 @@ extension Node {
         expireSidecarRequests()
         advanceSidecars()
         reviewAvailability()
-        guard sidecars.index.hasManyUnsealed else { return }
+        // Any of them may belong to a transaction of the replay queue.
+        guard sidecars.index.hasManyUnsealed, replay.phase == .done else { return }
         var used: Set<Hash32> = pool.blobTransactions.union(sidecars.proposed)
-        used.formUnion(replay.blobTransactions)
+        used.formUnion(offeredBlobTransactions)
         used.formUnion(consensus.prepared?.block.transactions.map(\.hash) ?? [])
         sidecars.index.trim(keeping: used, at: now)
         storeSidecarChange()

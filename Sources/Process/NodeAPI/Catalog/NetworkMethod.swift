@@ -10,7 +10,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_relay, council_roster, council_roundSummary, council_scores, council_sealedBlock, council_status
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
     case council_branch, council_conduct, council_heightTimes, council_replacedFaults, council_stateChanges
-    case council_recentHealth
+    case council_recentHealth, council_replayStatus, council_replayedTransactions
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -41,7 +41,7 @@ package enum NetworkMethod: String, CatalogMethod {
             .council_publicKey, .council_roster, .council_roundSummary, .council_scores, .council_sealedBlock,
             .council_skipEmptyBlocks, .council_status, .council_storedFaults, .council_subscribe, .council_unsubscribe,
             .council_waitForChange, .council_branch, .council_conduct, .council_heightTimes, .council_replacedFaults,
-            .council_stateChanges, .council_recentHealth:
+            .council_stateChanges, .council_recentHealth, .council_replayStatus, .council_replayedTransactions:
             .init(.read)
         // The calls that it carries have effects of their own, which the relay and the gateway check.
         case .council_relay: .init(.read, flags: [.notRelayed])

@@ -29,7 +29,7 @@ extension ColluderSimulation {
     /// Each confirmed transaction is on the final chain or listed, and a listed one cannot run.
     mutating func auditTransactions() {
         let included: Set<Hash32> = Set(witness.chain.flatMap(\.block.transactions).map(\.hash))
-        let listed: [Hash32] = []
+        let listed: [Hash32] = lab.indices.flatMap(lab.world.droppedTransactions)
         if let hash = listed.first(where: included.contains) {
             reportLoss("transaction \(hash.short) is listed as dropped, but is on the chain")
         }

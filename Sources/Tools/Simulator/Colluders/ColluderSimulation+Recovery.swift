@@ -7,7 +7,7 @@ import Ranger
 // The operator waits for the proof and recovers, whichever nodes are absent at that moment.
 extension ColluderSimulation {
     /// Whether some node still has discarded transactions to decide.
-    var isReplaying: Bool { lab.indices.contains { lab.world.machines[$0].node?.replay.isEmpty == false } }
+    var isReplaying: Bool { lab.indices.contains { lab.world.machines[$0].node?.isReplaying == true } }
 
     /// What `heal` and `recover` wait for. `--prefer` also needs its node to have halted at the fork.
     private var isProven: Bool {

@@ -13,6 +13,7 @@ struct PaymentLoad: CustomStringConvertible {
         limits.slotsMax = 12
         limits.perSenderMax = 6
         limits.queuedMax = 4
+        limits.replayBatchMax = 5
         limits.overrideWeightMax = 8 * Override(id: 0, .baseFee(1)).weight
         return limits
     }()
