@@ -7,14 +7,17 @@ package enum OpenFork: Hashable, Sendable, CustomStringConvertible {
     case twins
     /// The first node or side is on another branch than the second.
     case branches([String], [String])
+    /// Twins have run, and these nodes are down.
+    case uncompared([String])
 
     package var description: String {
-        let cause: String =
-            switch self {
-            case .twins: "twins are running, so the chain may have forked"
-            case .branches(let one, let other): "\(one.listing) and \(other.listing) are on different branches"
-            }
-        return "\(cause); snapshots and rollbacks must wait for `heal`, and a fork needs `recover`"
+        switch self {
+        case .twins: "twins are running: run `heal` first, and then `recover` if the chain has forked"
+        case .branches(let one, let other):
+            "\(one.listing) and \(other.listing) are on different branches: run `heal`, and then `recover`"
+        case .uncompared(let names):
+            "twins may have forked the chain, and \(names.listing) may have the other branch: start or resume every node"
+        }
     }
 }
 

@@ -37,6 +37,9 @@ package struct Surveyor: Sendable {
         self.timeout = timeout
     }
 
+    /// Whether a node is known to be stopped or paused.
+    package var skipsNodes: Bool { blank.nodes.contains { [.stopped, .paused].contains($0.process) } }
+
     /// - Parameter extra: Further requests for a node's batch.
     /// - Returns: Also each node's response. That is nil if the node was not asked.
     package func ask(_ depth: Depth, adding extra: @escaping @Sendable (Survey.Node) -> [RawRequest] = { _ in [] })

@@ -103,6 +103,8 @@ struct DoubledKeys {
     private var keys: Set<Address> = []
     /// Those of the present partition.
     private(set) var current: [Address] = []
+    /// The nodes that they may have put on different branches.
+    var network: (any LaunchedNetwork)?
 
     mutating func update(_ new: [Address], in era: UInt64) {
         current = new

@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import Coordination
 import Incidents
 import Logging
 import Node
@@ -7,7 +8,7 @@ import Primitives
 import Storage
 import Waiting
 
-// A node that prunes keeps its history from the start of twins until their fork is ended or ruled out.
+// From the start of twins until their fork is ended or ruled out, a node remembers them on disk, and does not prune.
 extension Host {
     private static let twinsCheckInterval: Duration = .seconds(1)
 
@@ -18,35 +19,57 @@ extension Host {
     func noteTwins(of keys: [Address]) {
         let hadTwins: Bool = hasTwins
         doubledKeys.update(keys, in: era)
-        if hadTwins || hasTwins, crew.reader.history.limit != nil { holdHistory(forTwinsIn: era) }
+        if hadTwins || hasTwins { holdHistory(forTwinsIn: era) }
         // Twins hold up an automatic recovery.
         if hadTwins, !hasTwins { recoverIfHalted() }
     }
 
     /// Runs until it is cancelled. Each node decides for itself, so no killed command can leave the history held.
     func releaseHistoryAfterTwins(in network: any LaunchedNetwork) async {
-        while crew.reader.history.limit != nil, !Task.isCancelled {
+        doubledKeys.network = network
+        defer { doubledKeys.network = nil }
+        while !Task.isCancelled {
+            await reviewTwins()
             // No event says that the last node of the network is back.
             await pause(Self.twinsCheckInterval)
-            guard !Task.isCancelled else { return }
-            switch crew.reader.history.reviewTwins(areRunning: hasTwins, in: era, hasHalted: node.standstill != nil) {
-            case .keep: break
-            case .renew: holdHistory(forTwinsIn: era)
-            case .release: if !hasStopped { holdHistory(forTwinsIn: nil) }
-            case .releaseUnlessForked:
-                if await excludesFork(in: network), !hasTwins, !hasStopped { holdHistory(forTwinsIn: nil) }
-            }
         }
     }
 
-    private func excludesFork(in network: any LaunchedNetwork) async -> Bool {
-        do { return Diagnosis(try await network.surveyor().ask(.blocks).survey).excludesFork } catch {
-            log.warning("cannot compare the nodes' branches, so history is not pruned: \(error.readableDescription)")
+    func reviewTwins() async {
+        switch crew.reader.history.reviewTwins(areRunning: hasTwins, in: era, hasHalted: node.standstill != nil) {
+        case .keep: break
+        case .renew: holdHistory(forTwinsIn: era)
+        case .release: holdHistory(forTwinsIn: nil)
+        case .releaseUnlessForked: if await excludesFork(), !hasTwins { holdHistory(forTwinsIn: nil) }
+        }
+    }
+
+    /// The nodes that are down, and have not been compared since twins ran.
+    ///
+    /// - Parameter lost: The validators that the user has given up.
+    func uncomparedNodes(except lost: [Address]) -> OpenFork? {
+        guard !hasTwins, node.standstill == nil, crew.reader.history.twinsEra == era, let network = doubledKeys.network
+        else { return nil }
+        let names: [String] = network.roster
+            .filter { !lost.contains($0.address) && [.stopped, .paused].contains(network.absence(of: $0.process)) }
+            .map(\.name)
+        return names.isEmpty ? nil : .uncompared(names)
+    }
+
+    private func excludesFork() async -> Bool {
+        guard cutLinks.isEmpty, let network = doubledKeys.network else { return false }
+        do {
+            var surveyor: Surveyor = try await network.surveyor()
+            surveyor.timeout = Self.twinsCheckInterval
+            return surveyor.skipsNodes ? false : Diagnosis(await surveyor.ask(.blocks).survey).excludesFork
+        } catch {
+            log.warning("cannot compare the nodes' branches: \(error.readableDescription)")
             return false
         }
     }
 
     private func holdHistory(forTwinsIn era: UInt64?) {
+        guard !hasStopped else { return }
         ledger.update({ try $0.holdHistory(forTwinsIn: era) }, orElse: { self.post(.storageFailed($0)) })
     }
 }

@@ -99,7 +99,10 @@ struct HostTestnet: TestnetService {
             return .failure(
                 FaultRefusal("invalid link rules: too many links, or a delay, jitter or loss that is out of range"))
         }
-        return .success(await host.setLinks(rules, avoiding: orders.filter { $0.listen != nil }, seed: seed))
+        let count: Int = await host.setLinks(rules, avoiding: orders.filter { $0.listen != nil }, seed: seed)
+        // So a node that is stopped right after `heal` has been compared.
+        await host.reviewTwins()
+        return .success(count)
     }
 }
 

@@ -3,6 +3,7 @@ import Coordination
 import Crypto
 import EthRPC
 import IncidentClient
+import JSON
 import Logging
 import Node
 import NodeAPI
@@ -27,6 +28,7 @@ struct NetworkRollbacks: RollbackService {
     private static let recoveryDelay: Duration = .milliseconds(500)
 
     func prepareSnapshot() async throws(RPCError) {
+        try await requireComparedNodes(except: [])
         try await coordinator.receiveTransactions(after: .snapshot, otherwise: "no snapshot was taken")
     }
 
@@ -53,6 +55,12 @@ struct NetworkRollbacks: RollbackService {
         if case .some(nil) = record { return nil }
         let done: OperationReceipt = try result.confirmed("the rollback has begun, and will spread")
         return record?.map { RollbackReceipt(era: $0.era, height: $0.height, hash: $0.block, absent: done.absent) }
+    }
+
+    /// The operation compares only the nodes that respond.
+    private func requireComparedNodes(except lost: [Address]) async throws(RPCError) {
+        guard let fork = await host.uncomparedNodes(except: lost) else { return }
+        throw RPCError(code: RPCError.serverCode, message: fork.description, data: .string("refused"))
     }
 
     /// A ranger that was set up by hand may have a key of its own. It would roll back alone, and never sync again.
@@ -91,6 +99,7 @@ struct NetworkRollbacks: RollbackService {
         let request: RollbackRequest = given.keepsBranch ? try await keepingBranch(given) : given
         do { try readers.history.forRollback.check(given.height) } catch { throw .server(error.description) }
         try requireEndOfRun(at: request.height)
+        if !isRecovery { try await requireComparedNodes(except: request.without) }
         let proposal: ProposedRollback = ProposedRollback(
             height: request.height, keepsTransactions: request.keepsTransactions,
             keptHeight: { try await coordinator.extensions.compactMap(\.keptHeight).first?($0, request.height) })

@@ -57,10 +57,14 @@ class Pruning(ForkCase):
         for name, sender in ("rn1", DEV0), ("rn2", DEV1):
             self.send(name, [name], sender=sender)
             self.nodes[name]("anvil_mine", 100)
+            self.assertTrue(self.has_state(name, common), name)
         # The only node of the second branch is away when the twins end.
         self.network.run("stop", "rn2")
-        self.network.run("down")
-        self.network.run("up")
+        self.network.run("heal")
+        self.network.run("restart", "rn1")
+        self.nodes["rn1"]("anvil_mine", 100)
+        self.assertTrue(self.has_state("cn1", common) and self.has_state("rn1", common))
+        self.network.run("start", "rn2")
         wait_until("the halt", lambda: all(self.status(name)["stopped"] for name in self.nodes))
         self.network.run("recover", "--keep-validators")
         self.await_pruning(common)
@@ -94,13 +98,22 @@ class Snapshots(ForkCase):
         self.partition()
         self.assert_refused(snapshot, "twins")
         self.network.run("heal")
+        self.network.run("pause", "rn2")
         self.assertIs(self.nodes["cn1"]("evm_revert", self.nodes["cn2"]("evm_snapshot")), True)
+        self.network.run("resume", "rn2")
 
         fork = self.fork()
         self.assert_refused(snapshot, "twins")
         # This ends the twins, and keeps the branches apart. Only the first side still has a quorum.
         self.network.run("partition", ",".join(SIDES[0] + COLLUDERS), "/", ",".join(SIDES[1]))
         self.assert_refused(snapshot, "different branches", ["rn1"])
+        for name in SIDES[1]:
+            self.network.run("pause", name)
+        self.network.run("heal")
+        for call in ("evm_snapshot",), ("evm_revert", snapshot):
+            self.assertIn("cn2, rn2", refusal(self.nodes["cn1"], *call))
+        for name in SIDES[1]:
+            self.network.run("resume", name)
         self.heal()
         self.network.run("recover", "--prefer", "rn2")
         self.assert_kept(fork, 1)

@@ -71,6 +71,19 @@ private struct Sample {
     }
 }
 
+struct `A fork is ruled out` {
+    @Test func `only if every node that still exists was compared`() {
+        #expect(Sample().diagnosis.excludesFork && Sample { $0.lose([5], .lost) }.diagnosis.excludesFork)
+        #expect(!Sample { $0.lose([5]) }.diagnosis.excludesFork)
+        #expect(!Sample { $0.halt([4]) }.diagnosis.excludesFork)
+        #expect(!Sample { $0.edit([5]) { $0.headHash = UInt256(1).hash } }.diagnosis.excludesFork)
+        var lagging = Sample { $0.edit([5]) { $0.headHeight = 11 } }
+        #expect(!lagging.diagnosis.excludesFork)
+        for index in 0..<5 { lagging.survey.nodes[index].blocks = [(11, .zero)] }
+        #expect(lagging.diagnosis.excludesFork)
+    }
+}
+
 struct DiagnosisTests {
     private typealias Row = (change: @Sendable (inout Sample) -> Void, status: HealthReport.Status, findings: [String])
     private static let rows: [Row] = [
