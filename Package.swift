@@ -817,7 +817,7 @@ let processTests: [Target] = [
         "StorageTests",
         uses: [
             "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "SystemContracts",
-            "Storage",
+            "Replays", "Storage",
         ]),
     tests(
         "RPCTests",

@@ -2,6 +2,7 @@ import Chain
 import Crypto
 import EVM
 import Primitives
+import Replays
 import Testing
 import Validation
 
@@ -27,15 +28,18 @@ struct `A chain that goes on from a block of its past` {
     /// Both go on from `height`.
     func rollBack(
         _ store: ChainStore, _ chain: inout TestChain, to height: Height, _ eras: inout Eras
-    ) throws -> ChainStore.DiscardedBlocks {
+    ) throws -> [Hash32] {
         eras.begin(decision((eras.latest?.era ?? 0) + 1, chain, from: height, after: eras))
-        let left = try store.rollBack(by: eras, transactionsMax: .max)
+        _ = try store.rollBack(by: eras)
         try chain.rollBack(to: height)
-        return left
+        return try queued(in: store)
     }
 
-    @Test(arguments: zip([3, 100], [[1, 3, 6], [1, 3, 6, 8]] as [[Height]]))
-    func `reads only the blocks that a replay needs`(transactionsMax: Int, needed: [Height]) throws {
+    func queued(in store: ChainStore) throws -> [Hash32] {
+        try store.view.replay.entries(in: .waiting, countMax: .max, bytesMax: .max).map(\.key)
+    }
+
+    @Test func `queues the transactions of executed and of followed blocks`() throws {
         var chain = try TestChain(seed: 1)
         var eras = Eras(chain.genesis.identity)
         let store = try tries.open(chain)
@@ -45,9 +49,8 @@ struct `A chain that goes on from a block of its past` {
             try store.follow([CertifiedBlock(block: next.block, certificate: next.certificate)])
         }
         eras.begin(decision(1, chain, from: 0, after: eras))
-        let left = try store.rollBack(by: eras, transactionsMax: transactionsMax)
-        #expect(left.blocks.map(\.number) == [1, 3])
-        #expect((left.blocks + left.followed).map(\.number) == needed)
+        _ = try store.rollBack(by: eras)
+        #expect(try queued(in: store) == chain.blocks.flatMap(\.block.transactions).map(\.hash))
     }
 
     @Test(arguments: 1...8)
@@ -64,8 +67,7 @@ struct `A chain that goes on from a block of its past` {
             let (height, old) = (Height.random(in: 0...chain.head.number, using: &dice), chain)
             let left = try rollBack(store, &chain, to: height, &eras)
             #expect(store.head.hash == chain.head.hash)
-            #expect(
-                left.blocks.flatMap(\.transactions) == old.blocks.dropFirst(Int(height)).flatMap(\.block.transactions))
+            #expect(left.starts(with: old.blocks.dropFirst(Int(height)).flatMap(\.block.transactions).map(\.hash)))
             for block in old.blocks.dropFirst(Int(height)) {
                 #expect(try store.leftBlock(block.hash) != nil)
                 for transaction in block.block.transactions {
@@ -147,7 +149,9 @@ struct `A chain that goes on from a block of its past` {
         #expect(try store.reader().read { $0.headHeight } == 8)
         try tries.expectProofs(store, chain, at: 0...8)
         try store.database.execute("DROP TRIGGER refuse")
-        #expect(try store.rollBack(by: eras, transactionsMax: .max).blocks.count == 8 - Int(target))
+        #expect(try queued(in: store).isEmpty)
+        _ = try store.rollBack(by: eras)
+        #expect(try queued(in: store) == chain.blocks.dropFirst(Int(target)).flatMap(\.block.transactions).map(\.hash))
         try chain.rollBack(to: target)
         for address in chain.addresses { #expect(try store.ledger.account(address) == chain.ledger.account(address)) }
     }
@@ -183,7 +187,8 @@ struct `A chain that goes on from a block of its past` {
         for _ in 0..<9 { try ahead.grow(transfers: 1) }
         var eras = Eras(chain.genesis.identity)
         eras.begin(decision(1, ahead, from: 7, after: eras))
-        #expect(try store.rollBack(by: eras).blocks.isEmpty)
+        _ = try store.rollBack(by: eras)
+        #expect(try queued(in: store).isEmpty)
         #expect(store.head.height == 3)
         #expect(try store.eras(of: chain.genesis.identity) == eras)
     }
