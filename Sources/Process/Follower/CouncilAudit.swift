@@ -192,7 +192,7 @@ struct CouncilAudit: ChainAudit {
         let proof = proveInvalid(
             certified.block, by: .sealed(certified.certificate), after: ancestry, reading: store.councilLedger,
             on: chain)
-        guard let proof else { return nil }
+        guard let proof = proof?.inEra(of: eras.recovery(at: next)) else { return nil }
         let authority: RecoveryAuthority = .init(
             for: proof.recovery, in: chain.eras, councils: councils, genesis: chain.genesis, scheme: P256())
         return FaultBundle(proof: proof, genesis: chain.genesis, history: councils.history, authority: authority).rlp

@@ -75,30 +75,51 @@ class Resumed(Case):
         self.network.run("rollback", 1)
         self.pay(3, value=5)
         words = self.follow("--until", height(self.node), "--listen", "none")
-        code = self.network.exit_code(*words[:2], self.network.clients[3].url, *words[2:])
-        self.assertEqual((code, (self.network.directory / "audit/findings.jsonl").read_text(encoding="utf-8")), (2, ""))
+        # A finding would give 1.
+        self.assertEqual(self.network.exit_code(*words[:2], self.network.clients[3].url, *words[2:]), 2)
 
 
 class Running(Case):
+    def start(self, *other_urls):
+        words = self.follow("--listen", "127.0.0.1:0")
+        self.process = self.network.start(*words[:2], *other_urls, *words[2:])
+        self.addCleanup(self.process.communicate)
+        self.addCleanup(self.process.kill)
+        self.served = Client(next(found[1] for line in self.process.stderr if (found := re.search(r"JSON-RPC at (\S+)", line))))
+
+    def expect_the_same_chain(self):
+        head = block(self.node, height(self.node))["hash"]
+        wait_until("the audit", lambda: self.served("eth_getBlockByNumber", "latest", False)["hash"] == head)
+        for account in (DEV0, STRANGER):
+            self.assertEqual(*(node("eth_getBalance", account, "latest") for node in (self.served, self.node)))
+
+    def stop(self):
+        self.process.send_signal(signal.SIGINT)
+        return self.process.wait()
+
     def test_it_serves_the_new_chain_after_each_rollback(self):
         self.pay(3)
-        process = self.network.start(*self.follow("--listen", "127.0.0.1:0"))
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        audit = Client(next(found[1] for line in process.stderr if (found := re.search(r"JSON-RPC at (\S+)", line))))
-
-        def expect_the_same_chain():
-            head = height(self.node)
-            wait_until("the audit", lambda: audit("eth_getBlockByNumber", "latest", False)["hash"] == block(self.node, head)["hash"])
-            for account in (DEV0, STRANGER):
-                self.assertEqual(*(node("eth_getBalance", account, "latest") for node in (audit, self.node)))
-
+        self.start()
         for kept, payments in ((2, 0), (1, 3), (2, 1)):
-            expect_the_same_chain()
+            self.expect_the_same_chain()
             discarded = block(self.node, kept + 1)["transactions"][0]
             self.network.run("rollback", kept)
             self.pay(payments, value=10 + kept)
-            expect_the_same_chain()
-            self.assertIsNone(audit("eth_getTransactionReceipt", discarded))
-        process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(), 0)
+            self.expect_the_same_chain()
+            self.assertIsNone(self.served("eth_getTransactionReceipt", discarded))
+        self.assertEqual(self.stop(), 0)
+
+    def test_it_proves_an_invalid_block_in_each_era_and_resumes_after_the_recovery(self):
+        self.pay(1)
+        self.start(*(validator.url for validator in self.network.clients[:4]))
+        folder = self.network.directory / "audit"
+        for count, options in ((1, ["--keep-validators"]), (2, [])):
+            self.network.run("inject", "hidden-mint", "--wait", "60s")
+            wait_until("the evidence", lambda count=count: len(list(folder.glob("*.bundle"))) == count)
+            self.network.run("recover", *options)
+            self.pay(1)
+            self.expect_the_same_chain()
+        self.stop()
+        self.assertEqual(len((folder / "findings.jsonl").read_text(encoding="utf-8").splitlines()), 2)
+        for bundle in folder.glob("*.bundle"):
+            self.network.run("verify-fault", bundle, "--genesis", self.network.folder / "genesis.json")
