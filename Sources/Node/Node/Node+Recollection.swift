@@ -41,7 +41,7 @@ extension Node {
 
     /// The nodes that must all answer. Only rangers can know the later blocks of a sole validator.
     private func required(by known: Recollection) -> [Address] {
-        otherMembers.isEmpty && known.copy != nil ? known.witnesses.remoteRangers : otherMembers
+        otherMembers.isEmpty && known.copy != nil ? known.witnesses.rangers : otherMembers
     }
 
     /// The chain in another node's database, until this node has caught up with it.
@@ -50,11 +50,11 @@ extension Node {
         return (chain.era, chain.height) > (eras.latest?.era ?? 0, tail.height) ? chain : nil
     }
 
-    /// Rangers are not required to answer, because they need not connect to every validator.
+    /// A larger council does not require the rangers' answers, because they need not connect to every validator.
     private func hasWaitedForRangers(_ known: Recollection) -> Bool {
         let witnesses: Witnesses = known.witnesses
         return now >= Self.recallPatience
-            || witnesses.hasReadDisks && witnesses.runningRangers.allSatisfy(known.hasAnswer)
+            || witnesses.hasReadDisks && witnesses.rangers.allSatisfy(known.hasAnswer)
     }
 
     private var otherMembers: [Address] { nextCouncil.members.map(\.address).filter { $0 != address } }
@@ -151,7 +151,9 @@ extension Node {
     }
 
     private mutating func speakWithMemory(_ known: Recollection) {
-        if seemsComplete(known) { return speak(recalling: [], from: 0) }
+        // A sole validator would seal an empty block at once in the round that it skips to.
+        let isAloneAndUnheard: Bool = otherMembers.isEmpty && known.copy != nil && reportedVotes.isEmpty
+        if seemsComplete(known) || isAloneAndUnheard { return speak(recalling: [], from: 0) }
         let heard = ranger.archive.votes(at: tail.height + 1)
         let own: [Vote] = reportedVotes
         let missing: [Vote] = own.filter { !known.logged.contains($0) }.sorted { $0.round < $1.round }

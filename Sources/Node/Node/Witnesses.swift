@@ -30,10 +30,8 @@ public struct Witnesses: Sendable {
     public var votes: [SignedVote] = []
     /// The nodes whose disks have answered for them.
     public var stopped: [Address] = []
-    /// Rangers whose databases were read, and which may know more in memory.
-    public var runningRangers: [Address] = []
-    /// Rangers whose databases are out of reach.
-    public var remoteRangers: [Address] = []
+    /// The rangers that are not known to be stopped. They may know more than their databases show.
+    public var rangers: [Address] = []
 
     public init() {}
 }

@@ -27,10 +27,8 @@ struct WitnessSearch {
     ///   - head: The last block of that chain.
     func witnesses(era: UInt64, head: Height) -> Witnesses {
         var found: Witnesses = .init()
-        guard network.hasOwnProcesses else {
-            found.remoteRangers = others.filter(\.isRanger).map(\.address)
-            return found
-        }
+        found.rangers = others.filter(\.isRanger).map(\.address)
+        guard network.hasOwnProcesses else { return found }
         found.hasReadDisks = true
         var running: [Address] = []
         var longest: (era: UInt64, head: Height) = (era, head)
@@ -39,7 +37,6 @@ struct WitnessSearch {
             if absence == .stopped { found.stopped.append(node.address) } else { running.append(node.address) }
             // A validator that has a process must answer itself.
             guard node.isRanger || absence == .stopped else { continue }
-            if absence == nil { found.runningRangers.append(node.address) }
             read(node) { stored throws(StorageError) in
                 found.votes += stored.votes.filter { !found.votes.contains($0) }
                 guard (stored.era, stored.head) > longest else { return }
@@ -52,6 +49,7 @@ struct WitnessSearch {
         }
         // A twin has the address of its original.
         found.stopped.removeAll(where: running.contains)
+        found.rangers = found.rangers.filter(running.contains)
         return found
     }
 

@@ -150,7 +150,7 @@ extension World {
         var longest: (era: UInt64, head: Height) = machines[index].disk.end
         for other in machines.prefix(scenario.council + scenario.rangers) where other.address != own {
             guard !other.isOn || other.index >= scenario.council else { continue }
-            if other.isOn { found.runningRangers.append(other.address) } else { found.stopped.append(other.address) }
+            if other.isOn { found.rangers.append(other.address) } else { found.stopped.append(other.address) }
             found.votes += other.disk.archive.filter { $0.validator == own }
             guard other.disk.end > longest else { continue }
             longest = other.disk.end

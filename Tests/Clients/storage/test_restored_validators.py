@@ -87,6 +87,24 @@ def test_restored_sole_validator_waits_for_the_blocks_of_a_killed_ranger(has_sta
         assert network.faults() == []
 
 
+def test_restored_sole_validator_waits_for_a_paused_ranger():
+    with Network(council=1, rangers=1) as network:
+        validator, ranger = network.clients
+        backup = back_up(network)
+        last = pay(ranger, 2)
+        network.run("pause", "rn1")
+        network.run("stop", "cn1")
+        overwrite(network.folder / "cn1", backup / "cn1")
+        network.run("start", "cn1")
+        wait_until("the blocks in the ranger's database", lambda: block(validator)["hash"] == last["blockHash"])
+        assert is_silent(validator)
+
+        network.run("resume", "rn1")
+        wait_until("the end of the silence", lambda: not is_silent(validator))
+        network.wait()
+        assert block(validator)["hash"] == last["blockHash"]
+
+
 def test_copied_network_seals_without_one_validator():
     with Network(council=4, rangers=1) as network:
         first = network.clients[0]
