@@ -71,7 +71,14 @@ public struct Eras: Hashable, Sendable {
         RecoveryRecord(
             era: (latest?.era ?? 0) + 1, height: height, block: block, council: council, decidedAt: decidedAt,
             keepsTransactions: keepsTransactions, previous: identity.genesis, invalidHeight: invalidHeight,
-            commonHeight: commonHeight)
+            commonHeight: commonHeight ?? (invalidHeight == nil ? fork(below: height) : nil))
+    }
+
+    /// The common height of a fork whose record a rollback to `height` erases, although it stays on the kept branch. A
+    /// node that has missed both learns from the new record alone that it may be on the other branch.
+    private func fork(below height: Height) -> Height? {
+        begun.reversed().prefix { $0.decision.recovery.height >= height }
+            .compactMap(\.decision.recovery.commonHeight).filter { $0 < height }.min()
     }
 
     /// The chain goes on by `decision`: what was decided about later blocks is forgotten with them.

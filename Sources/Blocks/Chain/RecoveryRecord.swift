@@ -30,11 +30,13 @@ public struct RecoveryRecord: Hashable, Sendable {
     /// If transactions are kept, the detail is a distance in blocks. With this bit it leads down to a fork.
     private static let forkFlag: UInt64 = distanceMax + 1
     private static let distanceMax: UInt64 = detailMax >> 1
+    /// If none are kept, every detail is a `rootEra`. The distance to a fork then has `forkFlag` without `detailFlag`.
+    private static let forkDetails: ClosedRange<UInt64> = forkFlag...detailMax
 
     /// - Parameters:
     ///   - rootEra: Only for a record that keeps no transactions.
     ///   - invalidHeight: It counts only for a record that keeps them.
-    ///   - commonHeight: The same. It takes the place of `invalidHeight`.
+    ///   - commonHeight: It takes the place of `invalidHeight`, and counts only without a `rootEra`.
     public init(
         era: UInt64, height: Height, block: Hash32, council: Council, decidedAt: UInt64, keepsTransactions: Bool,
         previous: Hash32, rootEra: UInt64? = nil, invalidHeight: Height? = nil, commonHeight: Height? = nil
@@ -42,18 +44,17 @@ public struct RecoveryRecord: Hashable, Sendable {
         precondition(rootEra == nil || !keepsTransactions, "kept transactions would deliver the discarded messages")
         (self.era, self.height, self.block, self.council) = (era, height, block, council)
         (self.keepsTransactions, self.previous) = (keepsTransactions, previous)
-        let distance: UInt64? =
-            commonHeight.map { Self.forkFlag | min(height - $0, Self.distanceMax) }
-            ?? invalidHeight.map { min(max($0, height + 1) - height, Self.distanceMax) }
+        let fork: UInt64? = commonHeight.map { Self.forkFlag | min(height - $0, Self.distanceMax) }
+        let distance: UInt64? = fork ?? invalidHeight.map { min(max($0, height + 1) - height, Self.distanceMax) }
         guard let detail = keepsTransactions ? distance : rootEra else {
-            stamp = decidedAt
+            stamp = fork.map { $0 << Self.timeBits | min(decidedAt, Self.timeMask) } ?? decidedAt
             return
         }
         stamp = Self.detailFlag | min(detail, Self.detailMax) << Self.timeBits | min(decidedAt, Self.timeMask)
     }
 
     /// Milliseconds since 1970, by the clock of whoever decided: two decisions are never the same.
-    public var decidedAt: UInt64 { detail == nil ? stamp : stamp & Self.timeMask }
+    public var decidedAt: UInt64 { detail == nil && commonHeight == nil ? stamp : stamp & Self.timeMask }
 
     /// The era of the root chain whose rollback a child chain follows with this record. Nil for any other record.
     public var rootEra: UInt64? { keepsTransactions ? nil : detail }
@@ -67,14 +68,12 @@ public struct RecoveryRecord: Hashable, Sendable {
     /// If `block` is on one branch of a fork: a height that all branches have in common. It is the last one, or 0 for a
     /// very long branch.
     public var commonHeight: Height? {
-        guard keepsTransactions, let detail, detail >= Self.forkFlag else { return nil }
+        guard let detail = keepsTransactions ? detail : stamp >> Self.timeBits, Self.forkDetails.contains(detail) else {
+            return nil
+        }
         let distance: UInt64 = detail - Self.forkFlag
         return distance == Self.distanceMax ? 0 : height - min(distance, height)
     }
-
-    /// Whether the discarded blocks are built again in their order, with their cheat codes. After a fork, a node may have
-    /// discarded blocks that it is about to fetch again, so their transactions only return to the pool.
-    public var repeatsBlocks: Bool { keepsTransactions && commonHeight == nil }
 
     private var detail: UInt64? { stamp < Self.detailFlag ? nil : (stamp - Self.detailFlag) >> Self.timeBits }
 

@@ -30,20 +30,22 @@ private struct Tale {
 
     mutating func live(_ random: inout SeededRandom, _ council: Council) {
         for _ in 0..<random.count(upTo: 4) {
-            if random.flag() { rollBack(to: random.next() % (head + 1), council, decidedAt: random.next()) }
+            if random.flag() { rollBack(to: random.next() % (head + 1), council, decidedAt: random.next() >> 20) }
             grow(by: random.count(upTo: 6))
         }
     }
 }
 
 @Suite struct ErasTests {
-    @Test(arguments: [(10, 10), (10, 4), (10, 0), (300_000, 0), (300_000, 299_000)] as [(Height, Height)])
-    func `a record that keeps one branch names a common block`(height: Height, common: Height) throws {
+    @Test(
+        arguments: [(10, 10), (10, 4), (10, 0), (300_000, 0), (300_000, 299_000)] as [(Height, Height)], [true, false])
+    func `a record that keeps one branch names a common block`(heights: (Height, Height), keeps: Bool) throws {
+        let (height, common) = heights
         let record = RecoveryRecord(
             era: 1, height: height, block: .zero, council: try Sample.council(4), decidedAt: 1_800_000_000_000,
-            keepsTransactions: true, previous: .zero, commonHeight: common)
+            keepsTransactions: keeps, previous: .zero, commonHeight: common)
         let read = try RecoveryRecord(rlp: record.rlp)
-        #expect(read.commonHeight == common && read.invalidHeight == nil && !read.repeatsBlocks)
+        #expect(read.commonHeight == common && read.invalidHeight == nil && read.rootEra == nil)
         #expect(read.decidedAt == 1_800_000_000_000)
     }
 
@@ -64,6 +66,16 @@ private struct Tale {
             tale.eras.lastShared(with: winner.eras, head: tale.head) { tale.blocks[Int($0)] }
         }
         #expect(shared == [3, 8])
+        // Each of these erases the record before it, and the loser has missed them all.
+        for height in [8, 7, 7] as [Height] {
+            winner.rollBack(to: height, try Sample.council(4), decidedAt: 2)
+            let later = [loser, before].map { tale in
+                tale.eras.lastShared(with: winner.eras, head: tale.head) { tale.blocks[Int($0)] }
+            }
+            #expect(later == [3, height])
+        }
+        winner.rollBack(to: 3, try Sample.council(4), decidedAt: 3)
+        #expect(winner.eras.latest?.commonHeight == nil)
     }
 
     /// Anybody may send one, inside a fault proof for example.
