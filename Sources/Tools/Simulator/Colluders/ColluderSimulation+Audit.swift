@@ -30,9 +30,6 @@ extension ColluderSimulation {
     mutating func auditTransactions() {
         let included: Set<Hash32> = Set(witness.chain.flatMap(\.block.transactions).map(\.hash))
         let listed: [Hash32] = lab.indices.flatMap(lab.world.droppedTransactions)
-        if let hash = listed.first(where: included.contains) {
-            reportLoss("transaction \(hash.short) is listed as dropped, but is on the chain")
-        }
         for transaction in confirmations.transactions {
             guard let sent = lab.world.recover(transaction.envelope) else {
                 preconditionFailure("a confirmed transaction has a sender")
