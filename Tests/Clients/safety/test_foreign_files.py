@@ -7,7 +7,7 @@ import signal
 import unittest
 from pathlib import Path
 
-from safety.workspace import ANVIL, CHILD, ISOLATED, Workspace, client, edit_json, mode, nodes, processes_below
+from safety.workspace import ANVIL, CHILD, Workspace, client, edit_json, mode, nodes, processes_below
 from support.client import DEADLINE, mined, wait_until
 from support.constants import STRANGER
 from support.paths import REPOSITORY
@@ -260,7 +260,7 @@ class Reset(WithForeignFiles):
 
 class TemporaryNetworks(WithForeignFiles):
     def pid_files(self):
-        return {*self.temporary.glob("*/cn1/pid"), *self.project.glob("measured/*/cn1/pid")}
+        return {*self.temporary.glob("*/cn1/pid"), *self.project.glob("measured/cn1/pid")}
 
     def interrupt(self, line, number=signal.SIGTERM, **options):
         """Waits until the command has started its first node, and then for its end after the signal, if any."""
@@ -286,9 +286,7 @@ class TemporaryNetworks(WithForeignFiles):
 
     @unittest.skipUnless(os.environ.get("FIRETOWER_FULL_SEARCH"), "a whole benchmark runs only with `scripts/test all`")
     def test_the_end_of_bench(self):
-        # It cannot choose free ports.
-        self.require_isolation()
-        self.interrupt("bench --dir measured --duration 1s --probes 1", None, prefix=ISOLATED)
+        self.interrupt("bench --dir measured --base-port 0 --duration 1s --probes 1", None)
 
     def test_the_watchdog_of_anvil(self):
         anvil = self.start(ANVIL)
