@@ -123,7 +123,8 @@ struct ReplayTrial<Ledger: LedgerReader> {
     }
 
     private struct Unrequested: Error, CustomStringConvertible {
-        let description: String = "it needs the token, and only the signers of an invalid block vouch for it"
+        let description: String =
+            "it needs the token, follows an invalid block, and is not among the requests that clients have sent"
     }
 
     private func repeatable(_ entry: ReplayEntry, sender: (Transaction) throws(TransactionError) -> Address) throws
