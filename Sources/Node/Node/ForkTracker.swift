@@ -57,6 +57,8 @@ struct ForkTracker: Sendable {
     /// False if this peer, or too many peers, are being asked already.
     func maySearch(at peer: PeerNumber) -> Bool { searches.count < Self.searchesMax && search(at: peer) == nil }
 
+    var isSearchingForOrigin: Bool { searches.contains { if case .origin = $0.goal { true } else { false } } }
+
     func search(at peer: PeerNumber) -> ForkSearch? { searches.first { $0.peer == peer } }
 
     mutating func keep(_ search: ForkSearch) { searches.append(search) }

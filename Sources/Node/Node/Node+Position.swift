@@ -30,6 +30,10 @@ extension Node {
         guard own.eraID == target.eraID else { return .behind("it has not followed rollback \(target.era)") }
         // A node that has stopped at a proven fault is as far as it should be.
         guard !isFrozen else { return .reached }
+        // Otherwise `heal` could return before a fork is found, and the next rollback would be refused.
+        guard request.links.isEmpty || !forks.isSearchingForOrigin else {
+            return .behind("it is comparing its branch with a peer's")
+        }
         guard servedHeight >= target.height else { return .behind("it has block \(servedHeight) of \(target.height)") }
         guard target.overrides.allSatisfy({ overrides.has($0, pendingAt: target.overridesHeight) }) else {
             return .behind("it lacks a pending cheat code")

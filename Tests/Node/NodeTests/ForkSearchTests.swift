@@ -1,4 +1,5 @@
 import Chain
+import Coordination
 import Crypto
 import Primitives
 import Ranger
@@ -106,6 +107,15 @@ struct `Two nodes whose chains have runs of derived blocks` {
             return [[hello], [hello, hasSeals ? .sealed(certificate) : .announced(BlockAnnouncement(certificate))]]
         }
         #expect(found == [2])
+    }
+
+    @Test(arguments: [false, true])
+    func `do not confirm their link while one searches`(isFork: Bool) throws {
+        var pair = try (0..<2).map { try BranchHolder(side: $0, shared: [0], own: isFork ? [9] : []) }
+        var request = PositionRequest([pair[0].node.position])
+        request.links = ["a:2"]
+        for message in try connect(&pair)[1] { _ = pair[0].handle(.heard(message, from: 1)) }
+        #expect((pair[0].node.progress(towards: request) == .reached) == !isFork)
     }
 
     @Test(arguments: [[], [0], [100], [100, 0, 7]] as [[UInt64]])
