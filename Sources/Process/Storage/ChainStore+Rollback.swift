@@ -19,7 +19,11 @@ extension ChainStore {
             let shared = try change.old.lastShared(with: change.new, head: head.height) {
                 (height) throws(StorageError) in try view.hash(at: height)
             }
-            let target: Height = max(shared, try view.pin()?.number ?? 0)
+            var target: Height = max(shared, try view.pin()?.number ?? 0)
+            if case let common = history.keptHeight(by: eras.latest), common > target {
+                target = max(
+                    common, try view.head(at: common)?.height ?? 0, try view.run(containing: common)?.height ?? 0)
+            }
             guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
             return newHead
         }

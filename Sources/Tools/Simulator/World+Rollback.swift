@@ -95,9 +95,11 @@ extension World {
             return oracle.report(.usurped(machine: name(index), height: decision.recovery.height))
         }
         let blocks = machines[index].disk.blocks
-        let height = machines[index].disk.eras.lastShared(with: eras, head: blocks.lastHeight) {
+        let shared: Height = machines[index].disk.eras.lastShared(with: eras, head: blocks.lastHeight) {
             hash(at: $0, of: index)
         }
+        let common: Height = machines[index].disk.history.window.keptHeight(by: eras.latest)
+        let height: Height = max(shared, blocks.block(covering: common)?.block.lastHeight ?? 0)
         guard height >= machines[index].disk.history.prunedHeight else {
             return oracle.report(.unrecovered("\(name(index)) has pruned block \(height), and cannot roll back to it"))
         }

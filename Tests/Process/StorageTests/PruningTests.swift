@@ -86,6 +86,22 @@ struct PruningTests {
         #expect(store.history == HistoryWindow(limit: 16, oldest: 55))
     }
 
+    @Test(arguments: [true, false])
+    func `a losing branch returns to the held history if the record cannot name the common block`(isHeld: Bool) throws {
+        var chain = try TestChain(seed: 5)
+        var eras = Eras(chain.genesis.identity)
+        let store = try tries.open(chain)
+        store.limitHistory(to: 16)
+        try grow(&chain, store, to: 40)
+        if isHeld { try store.holdHistory(forTwinsIn: 0) }
+        try grow(&chain, store, to: 50)
+        let record = eras.next(
+            from: 1_000_000, .zero, chain.genesis.council, decidedAt: 1, keepsTransactions: true, commonHeight: 40)
+        eras.begin(Decision(record, seals: []))
+        _ = try store.rollBack(by: eras)
+        #expect(store.head.height == (isHeld ? 24 : 0))
+    }
+
     @Test func `a sealed fault suspends pruning until the rollback, also over a restart`() throws {
         var chain = try TestChain(seed: 2)
         var eras = Eras(chain.genesis.identity)
