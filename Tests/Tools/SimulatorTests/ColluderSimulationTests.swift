@@ -3,16 +3,20 @@ import Testing
 @testable import Simulator
 
 struct ColluderSimulationTests {
-    /// The first seeds have four and five validators, and seed 6 forks 300 blocks deep. Seed 3 takes long, and
-    /// seed 42 keeps one branch.
-    @Test func `colluders achieve what the quorum rule predicts, and a recovery ends it`() {
+    /// Seed 12 is left out, because its fork is 1,000 blocks deep. That of seed 24 has 300.
+    @Test func `colluders achieve what the quorum rule predicts, and a recovery ends it without a loss`() {
         var outcomes: Set<String> = []
-        for seed in (0..<21 as Range<UInt64>).filter({ $0 != 3 }) + [42] {
-            let report = Simulation.runColluders(seed: Seed(4 * seed))
+        for seed in 0..<31 as Range<UInt64> where seed != 12 {
+            let report = Simulation.runColluders(seed: Seed(seed))
             #expect(report.violation == nil, "\(report.plan ?? "")")
             outcomes.formUnion(report.figures.map(\.0))
         }
         let attacks = ["partition", "invalidBlock", "fork"].flatMap { ["\($0) succeeded", "\($0) failed"] }
-        #expect(outcomes.isSuperset(of: attacks + ["recovery of one branch"]))
+        let events = [
+            "plain recovery with more than a pool takes", "recovery of one branch with more than a pool takes",
+            "dependent payments included again", "transactions listed because they lost a double spend",
+            "restored disk of an earlier era", "rollback refused while twins run",
+        ]
+        #expect(Set(attacks + events).subtracting(outcomes).isEmpty)
     }
 }

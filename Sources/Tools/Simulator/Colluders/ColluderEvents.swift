@@ -48,6 +48,8 @@ struct ColluderEvents {
     private(set) var triesRollback: Bool = false
     /// As `--prune-history`.
     private(set) var historyLimit: Height?
+    /// Whether the chain outgrows that history before the attack.
+    private(set) var prunesBeforeAttack: Bool = false
     /// How many blocks are mined at once before the attack.
     private(set) var commonRun: UInt64?
     /// By side. After an invalid block, its signers are the first side.
@@ -80,6 +82,7 @@ struct ColluderEvents {
             let outage: Outage = Self.outage(for: attack, validators: validators, drawnBy: &generator)
             if !outages.contains(where: { $0.node == outage.node }) { outages.append(outage) }
         }
+        prunesBeforeAttack = historyLimit != nil && generator.chance(40)
     }
 
     private static func outage(
@@ -110,7 +113,7 @@ struct ColluderEvents {
         var parts: [String?] = [
             load.map { "\($0)" }, hasCheatCodes ? "cheat codes" : nil, minesOnDemand ? "blocks on demand" : nil,
             floodsCheatCodes ? "full queues of cheat codes" : nil, triesRollback ? "a rollback is tried" : nil,
-            historyLimit.map { "a history of \($0) blocks" },
+            historyLimit.map { "a history of \($0) blocks\(prunesBeforeAttack ? ", pruned before" : "")" },
             earlyRollback.map { "a rollback of \($0.counted("block")) before" },
             commonRun.map { "a run of \($0.grouped) before" },
         ]

@@ -20,6 +20,10 @@ extension ColluderSimulation {
         let ranger: Int = lab.index(of: ColluderPlan.rangers[0])
         begin(.preparation)
         endOutages()
+        if plan.events.prunesBeforeAttack {
+            let hasPruned: Bool = pass { $0.lab.world.machines[ranger].disk.history.prunedHeight > 0 }
+            if !hasPruned { return fail("no state was pruned before the attack") }
+        }
         if let blocks = plan.events.earlyRollback {
             clients = [PayingClient(machines: lab.indices, witness: ranger, sequences: [PaymentLoad.common])]
             if !pass(until: \.hasPaid) { return fail("the payments before the attack were not confirmed") }

@@ -192,17 +192,19 @@ struct ColluderSimulation {
             let chain: [CertifiedBlock] = lab.world.machines[index].chain
             return chain.dropFirst(chain.count(through: fork.height - 1))
         }
-        count(fork.isSameRound ? "fork in one round" : "fork across rounds")
-        if plan.isDrawn { count("fork of a drawn committee") }
-        if plan.events.minesOnDemand { count("fork with blocks on demand") }
-        if lab.world.oracle.eras.latest != nil { count("fork after a rollback") }
-        if branches.allSatisfy({ $0.count >= 1_000 }) { count("fork 1,000 blocks deep") }
-        if let limit = plan.events.historyLimit,
-            branches.contains(where: { $0.count > Int(limit) + SimulatedHistory.margin })
-        {
-            count("fork deeper than the history")
-        }
         let runs: Int = branches.count { $0.contains { $0.block.extension.runLength > 0 } }
-        if runs > 0 { count("fork with a run on \(runs == 1 ? "one branch" : "both branches")") }
+        let history: Int = plan.events.historyLimit.map { Int($0) + SimulatedHistory.margin } ?? .max
+        let traits: [(String, Bool)] = [
+            ("in one round", fork.isSameRound), ("across rounds", !fork.isSameRound),
+            ("of a drawn committee", plan.isDrawn), ("with blocks on demand", plan.events.minesOnDemand),
+            ("after a rollback", lab.world.oracle.eras.latest != nil),
+            ("1,000 blocks deep", branches.allSatisfy { $0.count >= 1_000 }),
+            ("deeper than the history", branches.contains { $0.count > history }),
+            ("of a pruned chain", rangers.contains { lab.world.machines[$0].disk.history.prunedHeight > 0 }),
+            ("with a run on one branch", runs == 1), ("with runs on both branches", runs == 2),
+        ]
+        for (trait, applies) in traits where applies {
+            count("fork \(trait), \(plan.preferred == nil ? "keeping no branch" : "keeping one branch")")
+        }
     }
 }
