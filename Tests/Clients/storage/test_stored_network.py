@@ -144,3 +144,18 @@ class EarlierReleases(Case):
         self.resume("5d1ee48", answers=(262, 262))
         self.use_channels_and_coins()
         self.restore_snapshot(height=76)
+
+
+class UnfinishedReplays(unittest.TestCase):
+    """Each network was stopped after `rollback 1 --keep-transactions`, with manual mining. The second payment needs the
+    first, and the third needs a cheat code."""
+
+    def test_they_continue(self):
+        for release in "04c75311-replay", "schema7":
+            with self.subTest(release), Network(council=1, rangers=1) as network:
+                network.replace_with_stored(release)
+                self.assertEqual(network.json("recover")["undecidedTransactions"], 3)
+                network.clients[0]("evm_mine")
+                receipts = [network.clients[1]("eth_getTransactionReceipt", sent) for sent in stored(release, "discarded.json")]
+                self.assertEqual([(one["status"], one["blockNumber"]) for one in receipts], [("0x1", "0x2")] * 2 + [("0x1", "0x3")])
+                self.assertEqual(list(network.folder.glob("*/data/replay.rlp")), [])
