@@ -25,6 +25,8 @@ package protocol LaunchedNetwork: NetworkService {
     var linkOrders: [LinkOrder] { get }
     /// The directory of the impersonated accounts. Nil if the nodes do not share one.
     var impersonationPath: String? { get }
+    /// The directory that says which vote log each node has used last. Nil if the nodes do not share one.
+    var voteLogsPath: String? { get }
     /// The chains that were launched below this one, each before its own children.
     var descendants: [LaunchedChain] { get }
     /// Where the router listens, if the network has shards.

@@ -81,7 +81,8 @@ package struct NodeDisk {
             let search: WitnessSearch? = network.map {
                 WitnessSearch(in: $0, genesis: chain.genesis.identity, validator: key.publicKey.address, log: log)
             }
-            voteLog = try openVoteLog(settings, store, chain, key, search, patience.votes, into: &memory)
+            voteLog = try openVoteLog(
+                settings, store, chain, key, search, recordedIn: network?.voteLogsPath, patience.votes, into: &memory)
             if memory.hasUnverifiedVotes {
                 log.notice("the vote log may be an earlier copy: asking the other nodes what this one has signed")
             }
@@ -179,13 +180,17 @@ package struct NodeDisk {
 
     private static func openVoteLog(
         _ settings: NodeConfiguration, _ store: ChainStore, _ chain: ChainSpec, _ key: NodeKey,
-        _ search: WitnessSearch?, _ patience: DiskPatience<VoteLogError>, into memory: inout NodeMemory
+        _ search: WitnessSearch?, recordedIn folder: String?, _ patience: DiskPatience<VoteLogError>,
+        into memory: inout NodeMemory
     ) throws -> VoteLog {
         let path = settings.dataDirectory + "/votes.log"
+        let last: LastVoteLog? = folder.map { LastVoteLog(of: path, in: $0) }
+        let isOutdated: Bool = try last?.isOutdated() == true
         let opening = try VoteLog.open(
             path: path, genesis: chain.eras.identity.genesis, validator: key.publicKey.address,
             expectedAtHead: store.hasVoteLog ? store.head.height : nil, wasRolledBack: chain.eras.latest != nil,
-            fitsChain: { fits(store, chain.eras, logOf: $0, from: $1) }, patience: patience)
+            fitsChain: { !isOutdated && fits(store, chain.eras, logOf: $0, from: $1) }, patience: patience)
+        try last?.record()
         try store.rememberVoteLog()
         try applyMarks(in: settings.dataDirectory, to: opening, search)
         memory.tornVoteBytes = Int(opening.bytesCut)

@@ -66,6 +66,7 @@ final class HostNeighbours: LaunchedNetwork {
     var linkOrders: [LinkOrder] { network.launched.map { Links($0).orders(for: name) } ?? [] }
 
     var impersonationPath: String? { network.launched?.folder.impersonationPath }
+    var voteLogsPath: String? { network.launched?.folder.voteLogsPath }
 
     var descendants: [LaunchedChain] {
         let network: any NetworkView = network

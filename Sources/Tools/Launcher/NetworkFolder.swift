@@ -156,5 +156,7 @@ extension NetworkFolder {
     var linksPath: String { "\(path)/links.json" }
     package var impersonationPath: String { "\(path)/\(Self.impersonationName)" }
     static let impersonationName: String = ".impersonated"
+    package var voteLogsPath: String { "\(path)/\(Self.voteLogsName)" }
+    static let voteLogsName: String = ".vote-logs"
     package static let replacedFaultsName: String = "replaced-faults"
 }

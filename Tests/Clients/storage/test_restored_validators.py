@@ -121,3 +121,22 @@ def test_copied_network_seals_without_one_validator():
             network.run("pause", name)
         network.run("start", "cn1")
         assert not is_silent(first)
+
+
+def test_data_that_was_moved_aside_and_back_is_not_trusted():
+    with Network(council=1, rangers=1) as network:
+        validator, ranger = network.clients
+        data, aside = network.folder / "cn1/data", network.directory / "aside"
+        pay(validator)
+        network.run("stop", "cn1")
+        shutil.copytree(data.rename(aside), data)
+        network.run("start", "cn1")
+        payment = pay(ranger, 2)
+        network.run("down")
+        replace(data, aside)
+        network.run("start", "cn1")
+        assert is_silent(validator)
+        network.run("start", "rn1")
+        pay(validator)
+        assert validator("eth_getTransactionReceipt", payment["transactionHash"]) == payment
+        assert network.faults() == []

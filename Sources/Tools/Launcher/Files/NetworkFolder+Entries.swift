@@ -179,6 +179,7 @@ extension NetworkFolder {
             ListedEntry.database(ForkSettings.cacheName), ListedEntry.directory(".fork-locks", Self.numberedLocks),
             ListedEntry.directory(".state-locks", Self.numberedLocks),
             ListedEntry.directory(".locks", childLocks),
+            ListedEntry.directory(Self.voteLogsName, ListedEntry.files(Self.nodePatterns)),
             ListedEntry.directory(
                 Self.impersonationName, Self.impersonated + ListedEntry.files(EarlierChains.snapshotNumbersName)),
             ListedEntry.directory(
