@@ -23,7 +23,7 @@ package struct ReplayAccount: Sendable {
 
 extension NetworkRollback {
     /// The wait for a replay ends when no transaction has been decided for so long.
-    private static var replayPoll: Poll { Poll(every: .milliseconds(200), atMost: .seconds(30)) }
+    private static var replayPoll: Poll { Poll(every: .milliseconds(500), atMost: .seconds(30)) }
 
     private typealias Queue = (node: NodeRecord, status: ReplayStatus)
 
@@ -32,17 +32,15 @@ extension NetworkRollback {
     /// - Parameter standIns: For each node that has responded before the rollback, the nodes that had all of its blocks.
     ///   Such a node is awaited if it has failed since, and none of those responds.
     package func awaitReplay(standIns: [String: [String]] = [:]) async throws(TestnetError) -> ReplayAccount {
-        var fewest: UInt64 = .max
+        var before: UInt64 = .max
         var poll: Poll = Self.replayPoll
         var hasWaited: Bool = false
         while true {
             let queues: [Queue] = try await latestQueues()
             let silent: [String] = network.record.nodes.filter { isMissed($0, beside: queues, standIns) }.map(\.name)
             let undecided: UInt64 = queues.filter { !$0.status.waitsForMining }.reduce(0) { $0 + $1.status.undecided }
-            if undecided < fewest {
-                fewest = undecided
-                poll = Self.replayPoll
-            }
+            if undecided < before { poll = Self.replayPoll }
+            before = undecided
             // The nodes have no event for the end of a replay that outlasts their barrier.
             if undecided > 0 || silent.contains(where: standIns.keys.contains), await poll.next() {
                 if !hasWaited { Console.complain("the nodes are still replaying the discarded transactions\n") }

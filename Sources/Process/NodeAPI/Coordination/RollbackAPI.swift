@@ -21,8 +21,8 @@ package enum RollbackAPI {
     package static let rollBack: MethodDeclaration<RollbackOrder, RollbackReceipt> = .init(
         NetworkMethod.testnet_goOn,
         "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?, keepBranch?}. "
-            + "Validators listed in without are removed from the council. keepTransactions returns the "
-            + "transactions of the discarded blocks to the pool. With keepBranch, block is the last one before a fork, "
+            + "Validators listed in without are removed from the council. keepTransactions replays the "
+            + "transactions of the discarded blocks. With keepBranch, block is the last one before a fork, "
             + "and the branch of the receiving node stays.",
         .required("order", RollbackOrder.format.described(as: "object: block, without, keepTransactions, keepBranch")),
         result: "object: era, height, hash, absent", RollbackReceipt.format)
