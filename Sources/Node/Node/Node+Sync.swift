@@ -9,7 +9,7 @@ import Validation
 extension Node {
     /// The newest sealed height this node has a certificate for.
     var followedHeight: Height {
-        max(tail.height, ranger.followed?.certificate.height ?? 0)
+        max(tail.height, ranger.followed?.block.lastHeight ?? 0)
     }
 
     /// A peer has spoken of a height above the head: ask it.
@@ -243,7 +243,8 @@ extension Node {
 
     func isNextToFollow(_ block: CertifiedBlock) -> Bool {
         let header = block.block.header
-        return header.number == followedHeight + 1 && header.parentHash == ranger.followed?.block.hash ?? tail.hash
+        let parent: ChainHead = ranger.followed.map { ChainHead($0.block, certificate: $0.certificate) } ?? tail
+        return header.number == followedHeight + 1 && header.parentHash == parent.hash
     }
 
     mutating func followOne(_ block: CertifiedBlock) {

@@ -102,6 +102,18 @@ class LoneHolders(ReplayCase):
         self.assertEqual(self.counts(self.network.json("recover")), [6, 6, 0, []])
 
 
+class FollowedBlocks(ReplayCase):
+    def test_a_halted_ranger_queues_the_payments_after_a_run_of_blocks(self):
+        self.start(council=1, rangers=1)
+        self.network.run("inject", "hidden-mint", "--wait", "60s")
+        self.nodes["cn1"]("anvil_mine", 100)
+        sent = self.send("cn1", ["cn1"])
+        head = self.nodes["cn1"].head("number")
+        wait_until("the followed blocks", lambda: int(self.status("rn1")["followedHeight"], 16) == head)
+        self.network.run("recover", "--keep-validators")
+        self.assertEqual(self.nodes["rn1"]("council_replayedTransactions", "0x0", True)["transactions"], [{"hash": sent, "status": "included"}])
+
+
 class ManualMining(ReplayCase):
     def test_the_queue_survives_a_restart_and_is_pending_until_a_block_is_mined(self):
         self.start(council=1, rangers=1)
