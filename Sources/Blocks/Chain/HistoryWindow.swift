@@ -27,15 +27,6 @@ public struct HistoryWindow: Hashable, Sendable {
         return max(oldest, head - limit)
     }
 
-    /// A height that a rollback by `record` keeps for certain, together with the rest of its run.
-    ///
-    /// The record of a very long branch names only the genesis as common, and that state may be pruned. But the window has
-    /// not advanced since twins started, so its oldest block is common too.
-    package func keptHeight(by record: RecoveryRecord?) -> Height {
-        guard let record, record.commonHeight == 0, twinsEra != nil else { return 0 }
-        return min(oldest, record.height)
-    }
-
     /// What becomes of `twinsEra`.
     package enum TwinsReview: Sendable {
         case keep

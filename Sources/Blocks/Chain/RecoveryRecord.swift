@@ -75,6 +75,12 @@ public struct RecoveryRecord: Hashable, Sendable {
         return distance == Self.distanceMax ? 0 : height - min(distance, height)
     }
 
+    /// The lowest height to which a node rolls back that has pruned the states below `pruned`.
+    ///
+    /// The record of a very long branch names only the genesis as common. Nodes stop pruning when twins start, so the
+    /// oldest state that a node still has is common too.
+    package func lowestTarget(prunedBelow pruned: Height) -> Height { commonHeight == 0 ? min(pruned, height) : 0 }
+
     private var detail: UInt64? { stamp < Self.detailFlag ? nil : (stamp - Self.detailFlag) >> Self.timeBits }
 
     /// What votes of its era are signed for, on the chain with this genesis.

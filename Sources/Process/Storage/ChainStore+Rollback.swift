@@ -20,7 +20,8 @@ extension ChainStore {
                 (height) throws(StorageError) in try view.hash(at: height)
             }
             var target: Height = max(shared, try view.pin()?.number ?? 0)
-            if case let common = history.keptHeight(by: eras.latest), common > target {
+            let pruned: Height = try tables.meta.height(.prunedHeight) ?? 0
+            if let common = eras.latest?.lowestTarget(prunedBelow: pruned), common > target {
                 target = max(
                     common, try view.head(at: common)?.height ?? 0, try view.run(containing: common)?.height ?? 0)
             }

@@ -86,20 +86,24 @@ struct PruningTests {
         #expect(store.history == HistoryWindow(limit: 16, oldest: 55))
     }
 
-    @Test(arguments: [true, false])
-    func `a losing branch returns to the held history if the record cannot name the common block`(isHeld: Bool) throws {
+    @Test(arguments: [50, 400] as [Height])
+    func `a node returns to its oldest state if the record cannot name the common block`(head: Height) throws {
         var chain = try TestChain(seed: 5)
         var eras = Eras(chain.genesis.identity)
         let store = try tries.open(chain)
         store.limitHistory(to: 16)
-        try grow(&chain, store, to: 40)
-        if isHeld { try store.holdHistory(forTwinsIn: 0) }
-        try grow(&chain, store, to: 50)
+        try grow(&chain, store, to: head)
+        try store.flush()
+        let pruned = try store.tables.meta.height(.prunedHeight) ?? 0
+        #expect((pruned > 0) == (head > 16 + Height(ChainStore.pruningMargin)))
         let record = eras.next(
-            from: 1_000_000, .zero, chain.genesis.council, decidedAt: 1, keepsTransactions: true, commonHeight: 40)
+            from: 1_000_000, .zero, chain.genesis.council, decidedAt: 1, keepsTransactions: true, commonHeight: head)
         eras.begin(Decision(record, seals: []))
         _ = try store.rollBack(by: eras)
-        #expect(store.head.height == (isHeld ? 24 : 0))
+        #expect(store.head.height == pruned)
+        try chain.rollBack(to: pruned)
+        try grow(&chain, store, to: pruned + 20)
+        try tries.expectProofs(store, chain, at: [pruned + 20])
     }
 
     @Test func `a sealed fault suspends pruning until the rollback, also over a restart`() throws {
