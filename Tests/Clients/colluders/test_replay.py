@@ -109,7 +109,7 @@ class FollowedBlocks(ReplayCase):
         self.nodes["cn1"]("anvil_mine", 100)
         sent = self.send("cn1", ["cn1"])
         head = self.nodes["cn1"].head("number")
-        wait_until("the followed blocks", lambda: int(self.status("rn1")["followedHeight"], 16) == head)
+        wait_until("the followed blocks", lambda: int(self.nodes["rn1"]("ranger_status")["followedHeight"], 16) == head)
         self.network.run("recover", "--keep-validators")
         self.assertEqual(self.nodes["rn1"]("council_replayedTransactions", "0x0", True)["transactions"], [{"hash": sent, "status": "included"}])
 
