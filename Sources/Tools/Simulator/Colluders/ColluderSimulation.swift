@@ -162,10 +162,13 @@ struct ColluderSimulation {
         if plan.colluders.count == plan.scenario.council, plan.events.load == nil {
             for _ in 0..<8 { lab.world.transfer(from: 0) }
         }
-        pass(atMost: plan.hasEnoughColluders ? Self.timeout + .seconds(5) * plan.depth : .seconds(10)) {
+        // Without a quorum in some drawn committee, a side stalls for good while the other one keeps sealing.
+        let mustFork: Bool = plan.hasEnoughColluders && !plan.isDrawn
+        let brief: Duration = .seconds(plan.hasEnoughColluders ? 20 : 10)
+        pass(atMost: mustFork ? Self.timeout + .seconds(5) * plan.depth : brief) {
             isDeep($0) && $0.lab.world.oracle.fork != nil && $0.hasPaid && $0.outages.isOver
         }
-        if plan.hasEnoughColluders, !plan.isDrawn {
+        if mustFork {
             if !isDeep(self) { fail("a side has stopped sealing") }
             if !hasPaid { fail("a side has not confirmed its payments") }
         }
