@@ -21,7 +21,8 @@ extension ChainStore {
             }
             var target: Height = max(shared, try view.pin()?.number ?? 0)
             let pruned: Height = try tables.meta.height(.prunedHeight) ?? 0
-            if let common = eras.latest?.lowestTarget(prunedBelow: pruned), common > target {
+            let lowest: [Height] = change.new.decisions.map { $0.recovery.lowestTarget(prunedBelow: pruned) }
+            if let common = lowest.max(), common > target {
                 target = max(
                     common, try view.head(at: common)?.height ?? 0, try view.run(containing: common)?.height ?? 0)
             }

@@ -98,9 +98,10 @@ extension World {
         let shared: Height = machines[index].disk.eras.lastShared(with: eras, head: blocks.lastHeight) {
             hash(at: $0, of: index)
         }
-        let common: Height = eras.latest?.lowestTarget(prunedBelow: machines[index].disk.history.prunedHeight) ?? 0
+        let pruned: Height = machines[index].disk.history.prunedHeight
+        let common: Height = eras.decisions.map { $0.recovery.lowestTarget(prunedBelow: pruned) }.max() ?? 0
         let height: Height = max(shared, blocks.block(covering: common)?.block.lastHeight ?? 0)
-        guard height >= machines[index].disk.history.prunedHeight else {
+        guard height >= pruned else {
             return oracle.report(.unrecovered("\(name(index)) has pruned block \(height), and cannot roll back to it"))
         }
         machines[index].disk.history.rollBack(to: height)

@@ -99,6 +99,9 @@ struct PruningTests {
         let record = eras.next(
             from: 1_000_000, .zero, chain.genesis.council, decidedAt: 1, keepsTransactions: true, commonHeight: head)
         eras.begin(Decision(record, seals: []))
+        // The node has missed a later rollback too.
+        let later = eras.next(from: 1_000_001, .zero, chain.genesis.council, decidedAt: 2, keepsTransactions: true)
+        eras.begin(Decision(later, seals: []))
         _ = try store.rollBack(by: eras)
         #expect(store.head.height == pruned)
         try chain.rollBack(to: pruned)
