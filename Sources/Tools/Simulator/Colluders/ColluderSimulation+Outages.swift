@@ -56,8 +56,18 @@ extension ColluderSimulation {
         outages.restarting.removeAll { [world = lab.world] in world.machines[$0].isOn }
         for (index, until) in outages.pauses where until <= time { lab.world.resume(index) }
         outages.pauses.removeAll { $0.until <= time }
-        for (outage, at) in outages.due where at <= time { start(outage) }
-        outages.due.removeAll { $0.at <= time }
+        for (outage, at) in outages.due where at <= time && !erasesRecord(outage) {
+            outages.due.removeAll { $0.outage.node == outage.node }
+            start(outage)
+        }
+    }
+
+    /// Whether it would destroy the only copy of the latest record. The command would then never have been given, so the
+    /// restore waits until a second node has the record.
+    private func erasesRecord(_ outage: ColluderEvents.Outage) -> Bool {
+        guard outage.kind == .restoredDisk else { return false }
+        let holders: [Int] = lab.indices.filter { lab.world.machines[$0].disk.eras == lab.world.oracle.eras }
+        return holders == [lab.index(of: outage.node)]
     }
 
     /// Lets the outages of the phases so far run to their end.
