@@ -94,6 +94,10 @@ extension Node {
         guard let latest, identity != eras.identity.genesis else {
             // What was said before the two agreed was not heard.
             if isNews, let peer = table[number] { tellLocals(to: peer) }
+            // The peer has ignored this era's announcements so far, and an idle chain does not repeat them.
+            if isNews, identity == eras.identity.genesis, !isSettled(tail.height), let certificate = tail.certificate {
+                announce(certificate, to: [number])
+            }
             if !isRanger, table[number]?.isCouncil == true {
                 for message in consensus.said { send(wire(message), to: [number]) }
             }

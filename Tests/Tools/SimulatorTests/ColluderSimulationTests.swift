@@ -19,4 +19,8 @@ struct ColluderSimulationTests {
         ]
         #expect(Set(attacks + events).subtracting(outcomes).isEmpty)
     }
+
+    @Test func `a node that follows a recovery late learns the head of an idle chain`() {
+        #expect(Simulation.runColluders(seed: Seed(954)).violation == nil)
+    }
 }
