@@ -18,6 +18,13 @@ extension ColluderSimulation {
             ?? true
     }
 
+    /// Seals of different rounds convict nobody without the round changes, which nodes keep only for a while. With a drawn
+    /// committee, one side can stall before the colluders have sealed any height of both branches in one round.
+    private var hasLostVotesOfFork: Bool {
+        guard plan.isDrawn, let fork = lab.world.oracle.fork, !fork.isSameRound else { return false }
+        return lab.indices.contains { lab.world.machines[$0].chain.lastHeight > fork.height + VoteArchive.heightsMax }
+    }
+
     mutating func recover() {
         guard pass(until: \.isProven), let stop = lab.diagnosis.stop?.report else {
             return fail("the fault was not proven: \(lab.diagnosis.text)")
@@ -26,7 +33,11 @@ extension ColluderSimulation {
             fail("the fork at height \(fork.height) was proven at \(stop.height)")
         }
         // The oracle reports every conviction of an honest validator.
-        if stop.signers.count < plan.needed { fail("only \(stop.signers.count) of \(plan.needed) are convicted") }
+        if stop.signers.count < plan.needed, hasLostVotesOfFork {
+            count("fork across rounds whose votes have expired")
+        } else if stop.signers.count < plan.needed {
+            fail("only \(stop.signers.count) of \(plan.needed) are convicted")
+        }
         guard let record = applyRecovery() else { return }
         count(plan.preferred == nil ? "plain recovery" : "recovery of one branch")
         lab.world.agenda.plan(.restart(machine: lab.index(of: ColluderPlan.latecomer)), at: lab.world.now + .seconds(2))
