@@ -42,6 +42,8 @@ public struct ReplayEntry: Hashable, Sendable {
     /// The transaction's envelope, or the override's RLP.
     public let content: Bytes
     public let traits: Traits
+    /// Of the contract that the transaction has paid, if the node has executed it.
+    public var codeHash: Hash32?
 
     public init(group: UInt64, state: State, isOverride: Bool, key: Hash32, content: Bytes, traits: Traits) {
         self.group = group

@@ -1,5 +1,6 @@
 public import Chain
 import Crypto
+public import EVM
 public import Primitives
 
 /// What a node has in memory when it rolls back. A stopped node has none of it.
@@ -23,6 +24,8 @@ public struct ReplayRecorder: Sendable {
 
     /// False if the node has missed a rollback that dropped everything. Only the pool is kept then.
     public let keepsQueue: Bool
+    /// Whether the rollback follows the node's own era. If not, no command can have reported that era's last replay.
+    public let isInSequence: Bool
     /// The requests to mine that the discarded blocks have served. A halted node still has them as pending.
     public private(set) var servedRequests: Set<UInt64> = []
     /// The group of the next entry.
@@ -39,7 +42,8 @@ public struct ReplayRecorder: Sendable {
     public init?(from old: Eras, to new: Eras, at height: Height, keeping kept: KeptWork) {
         guard let latest = new.latest, latest.keepsTransactions else { return nil }
         var records: [RecoveryRecord] = [latest]
-        if latest.previous != old.identity.genesis {
+        isInSequence = latest.previous == old.identity.genesis
+        if !isInSequence {
             let known: Set<RecoveryRecord> = Set(old.decisions.map(\.recovery))
             records = new.decisions.map(\.recovery).filter { !known.contains($0) }
         }
@@ -50,9 +54,9 @@ public struct ReplayRecorder: Sendable {
         invalidHeight = records.compactMap { kept.isChildChain ? $0.height + 1 : $0.invalidHeight }.min() ?? .max
     }
 
-    /// - Parameter hasCode: Whether an account had code after this block, or after the last one that the node executed.
+    /// - Parameter account: An account after this block, or after the last one that the node executed.
     public mutating func entries<Failure>(
-        of block: Block, isExecuted: Bool, hasCode: (Address) throws(Failure) -> Bool
+        of block: Block, isExecuted: Bool, account: (Address) throws(Failure) -> Account?
     ) throws(Failure) -> [ReplayEntry] {
         guard keepsQueue else { return [] }
         let all: [Override] = block.extension.cheats.overrides
@@ -67,34 +71,39 @@ public struct ReplayRecorder: Sendable {
         }
         var entries: [ReplayEntry] = overrides.map { ReplayEntry($0, group: group) }
         for transaction in block.transactions {
-            var traits: ReplayEntry.Traits = try codeTrait(of: transaction, hasCode)
+            let code: Hash32? = try codeHash(calledBy: transaction, account)
+            var traits: ReplayEntry.Traits = code == nil ? [] : .needsCode
             if !isExecuted { traits.formUnion(presumedCodeTrait(of: transaction)) }
             if !isTrusted, !kept.requested.contains(transaction.hash) { traits.insert(.unrequested) }
             if transaction.maxFeePerGas < block.header.baseFeePerGas { traits.insert(.underpriced) }
             entries.append(ReplayEntry(transaction, group: group, traits: traits))
+            if isExecuted, !transaction.value.isZero { entries[entries.count - 1].codeHash = code }
         }
         // The lasting overrides of an empty block join the next one.
         if !block.transactions.isEmpty || overrides.contains(where: { !$0.isLasting }) { group += 1 }
         return entries
     }
 
-    /// - Parameter hasCode: Whether an account had code before the rollback.
-    public func pendingEntries<Failure>(hasCode: (Address) throws(Failure) -> Bool) throws(Failure) -> [ReplayEntry] {
+    /// - Parameter account: An account before the rollback.
+    public func pendingEntries<Failure>(account: (Address) throws(Failure) -> Account?) throws(Failure) -> [ReplayEntry]
+    {
         try kept.pending.map { transaction throws(Failure) in
-            ReplayEntry(transaction, group: group, state: .pending, traits: try codeTrait(of: transaction, hasCode))
+            let needsCode: Bool = try codeHash(calledBy: transaction, account) != nil
+            return ReplayEntry(transaction, group: group, state: .pending, traits: needsCode ? .needsCode : [])
         }
     }
 
-    private func codeTrait<Failure>(
-        of transaction: Transaction, _ hasCode: (Address) throws(Failure) -> Bool
-    ) throws(Failure) -> ReplayEntry.Traits {
-        guard let recipient = transaction.to else { return [] }
-        if created.contains(recipient) { return .needsCode }
-        return try hasCode(recipient) ? .needsCode : []
+    /// Nil if the recipient has no code.
+    private func codeHash<Failure>(calledBy transaction: Transaction, _ account: (Address) throws(Failure) -> Account?)
+        throws(Failure) -> Hash32?
+    {
+        guard let recipient = transaction.to, let found = try account(recipient), found.hasCode else { return nil }
+        return found.codeHash
     }
 
     /// A halted node has only followed the block, so nothing but the transactions shows which accounts were contracts.
     private mutating func presumedCodeTrait(of transaction: Transaction) -> ReplayEntry.Traits {
+        if transaction.to.map(created.contains) == true { return .needsCode }
         guard !transaction.data.isEmpty else { return [] }
         guard transaction.to == nil else { return transaction.value.isZero ? [] : .needsCode }
         // A transaction without a valid signature creates nothing.

@@ -145,7 +145,13 @@ struct ReplayTrial<Ledger: LedgerReader> {
         throws(Ledger.Failure) -> Bool
     {
         guard !candidates.isEmpty else { return false }
-        let built: ValidatedBlock = try build(request(for: candidates, batch, progress), reading: ledger, on: chain)
+        var request: BuildRequest = request(for: batch, with: progress.overrides)
+        var objections: [Hash32: String] = [:]
+        for (entry, sent) in candidates {
+            objections[entry.key] = try objection(to: sent.transaction, entry, after: request.overrides)
+            if objections[entry.key] == nil { request.candidates.append(sent) }
+        }
+        let built: ValidatedBlock = try build(request, reading: ledger, on: chain)
         var included: ArraySlice<Transaction> = built.block.transactions[...]
         var senders: Set<Address> = []
         var failures: [(entry: ReplayEntry, reason: String)] = []
@@ -156,8 +162,8 @@ struct ReplayTrial<Ledger: LedgerReader> {
                 included.removeFirst()
                 batch.transactions.append(sent)
                 senders.insert(sent.sender)
-            } else if lacksBlobs(sent.transaction) {
-                failures.append((entry, "its blobs have expired or are unavailable"))
+            } else if let objection = objections[entry.key] {
+                failures.append((entry, objection))
             } else if waitsForFee(sent.transaction, entry, in: built.block.header) {
                 // An empty block lowers the fee.
                 if batch.transactions.isEmpty { batch.transactions = [sent] }
@@ -165,7 +171,7 @@ struct ReplayTrial<Ledger: LedgerReader> {
             } else if case .usedNonce = omission, !senders.contains(sent.sender), let omission {
                 progress.changes.append(.dropped(position: entry.position, reason: omission.description))
             } else if let omission {
-                failures.append((entry, omission.description))
+                failures.append((entry, reason(for: omission)))
             } else {
                 break
             }
@@ -181,21 +187,33 @@ struct ReplayTrial<Ledger: LedgerReader> {
         return judged < candidates.count
     }
 
-    private func request(for candidates: [Candidate], _ batch: ReplayBatch, _ progress: ReplayProgress) -> BuildRequest
-    {
-        let ids: Set<UInt64> = Set(progress.overrides.map(\.id))
+    private func request(for batch: ReplayBatch, with overrides: [Override]) -> BuildRequest {
+        let ids: Set<UInt64> = Set(overrides.map(\.id))
         let earlier: [Override] = step.overrides.filter { !$0.isMining && batch.carries($0) && !ids.contains($0.id) }
         var request: BuildRequest = step.block
-        request.overrides = (earlier + progress.overrides).sorted { $0.id < $1.id }
-        request.candidates = candidates.map(\.sent).filter { !lacksBlobs($0.transaction) }
+        request.overrides = (earlier + overrides).sorted { $0.id < $1.id }
         request.requiredCode = batch.contracts
         request.explainsOmissions = true
         return request
     }
 
-    private func lacksBlobs(_ transaction: Transaction) -> Bool {
-        transaction.kind == .blob && next.rules.needsSidecar(transaction)
-            && !step.heldSidecars.contains(transaction.hash)
+    /// Why the transaction must not run now, although the block's rules might let it.
+    private func objection(to transaction: Transaction, _ entry: ReplayEntry, after overrides: [Override])
+        throws(Ledger.Failure) -> String?
+    {
+        if transaction.kind == .blob, next.rules.needsSidecar(transaction), !step.heldSidecars.contains(entry.key) {
+            return "its blobs have expired or are unavailable"
+        }
+        // The two branches of a fork can create different contracts at one address.
+        guard let paid = entry.codeHash, let recipient = transaction.to, let found = try ledger.account(recipient),
+            found.hasCode, found.codeHash != paid, !overrides.contains(where: { $0.change.fields.address == recipient })
+        else { return nil }
+        return "its recipient \(recipient) is another contract than the one that it has paid"
+    }
+
+    private func reason(for omission: Omission) -> String {
+        guard case .invalid(let fault) = omission, fault.rule == .nonce else { return omission.description }
+        return "an earlier transaction of its sender is missing (\(omission))"
     }
 
     /// Whether a fee is above the transaction's cap, and falls with empty blocks. Busy blocks may have raised it.

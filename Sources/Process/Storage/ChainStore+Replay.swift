@@ -74,8 +74,10 @@ extension ChainStore {
         if recorder?.keepsQueue != true { try tables.replay.clear() }
         guard var recorder else { return discarded }
         let earlierEnd: UInt64 = try tables.replay.end()
-        func hasCode(_ address: Address, at height: Height) throws(StorageError) -> Bool {
-            try view.account(address, at: min(height, view.stateHeight))?.hasCode == true
+        // What an unfinished replay has dropped has not been reported yet.
+        let keepsDropped: Bool = try tables.replay.totals().undecided > 0 || !recorder.isInSequence
+        func account(_ address: Address, at height: Height) throws(StorageError) -> Account? {
+            try view.account(address, at: min(height, view.stateHeight))
         }
         func add(_ outline: BlockOutline) throws(StorageError) {
             guard outline.hasTransactions || !outline.extension.cheats.overrides.isEmpty else { return }
@@ -87,14 +89,14 @@ extension ChainStore {
             discarded.note(block)
             try tables.replay.append(
                 recorder.entries(of: block, isExecuted: isExecuted) { address throws(StorageError) in
-                    try hasCode(address, at: block.lastHeight)
+                    try account(address, at: block.lastHeight)
                 })
         }
         try tables.blocks.scan(above: target, add)
         if mayFollow { try tables.reports.scanFollowed(above: head.height, add) }
-        try tables.replay.requeue(through: earlierEnd, asGroup: recorder.group, after: target)
+        try tables.replay.requeue(through: earlierEnd, asGroup: recorder.group, keepsDropped: keepsDropped)
         try tables.replay.append(
-            recorder.pendingEntries { address throws(StorageError) in try hasCode(address, at: .max) })
+            recorder.pendingEntries { address throws(StorageError) in try account(address, at: .max) })
         discarded.servedRequests = recorder.servedRequests
         return discarded
     }

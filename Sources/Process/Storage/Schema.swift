@@ -284,6 +284,7 @@ enum Schema {
             content BLOB NOT NULL, -- the envelope, or the cheat code's RLP; empty once included
             traits INTEGER NOT NULL, -- the sum of 1: its recipient had code; 2: no client had sent it to this node;
                 -- 4: it was below the base fee of its block
+            code_hash BLOB, -- of the contract that it has paid
             height INTEGER, -- the block that included it, or after which it was dropped
             reason TEXT -- why it was dropped
         ) STRICT;

@@ -70,8 +70,13 @@ struct NewEra {
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
         // Discarding an invalid block is a recovery, so its fault stays in force. A plain rollback would undo it.
         let invalid: Height? = last.memory.frozen?.height == head.height + 1 ? head.height + 1 : nil
+        // A snapshot that was saved during a replay has confirmed transactions that are in no block yet.
+        let isReplaying: Bool = try disks.contains {
+            try $0.disk.chain.eras == chain.eras && $0.disk.store.view.replay.totals().undecided > 0
+        }
         let recovery = chain.eras.next(
-            from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: invalid != nil,
+            from: head.height, head.hash, council, decidedAt: WallClock.milliseconds,
+            keepsTransactions: invalid != nil || isReplaying,
             invalidHeight: invalid)
         let members = disks.map(\.key).filter { council.member($0.publicKey.address) != nil }
         // Whoever comes later knows the council of the genesis alone, but trusts the launcher.

@@ -20,16 +20,16 @@ extension World {
         for sealed in disk.blocks[disk.blocks.count(through: height)...] + disk.followed {
             let isExecuted: Bool = sealed.block.number <= disk.store.tail.height
             let ledger: MemoryLedger = (isExecuted ? oracle.ledger(after: sealed.block.hash) : nil) ?? disk.store.ledger
-            entries += recorder.entries(of: sealed.block, isExecuted: isExecuted) { hasCode($0, in: ledger) }
+            entries += recorder.entries(of: sealed.block, isExecuted: isExecuted) { account($0, in: ledger) }
         }
         var queue: SimulatedReplayQueue = recorder.keepsQueue ? disk.store.replay : .init()
-        let pending: [ReplayEntry] = recorder.pendingEntries { hasCode($0, in: disk.store.ledger) }
-        queue.prepend(entries, before: recorder.group, pending: pending, after: height)
+        let pending: [ReplayEntry] = recorder.pendingEntries { account($0, in: disk.store.ledger) }
+        queue.prepend(entries, before: recorder.group, pending: pending)
         return (queue, recorder.servedRequests)
     }
 
-    private func hasCode(_ address: Address, in ledger: MemoryLedger) -> Bool {
-        readingWholeLedger { () throws(StateGap) in try ledger.account(address)?.hasCode == true }
+    private func account(_ address: Address, in ledger: MemoryLedger) -> Account? {
+        readingWholeLedger { () throws(StateGap) in try ledger.account(address) }
     }
 
     mutating func perform(_ action: ReplayAction, of index: Int) {
@@ -50,7 +50,7 @@ extension World {
                 return try transaction.sender(under: chain.rules)
             }
         }
-        if !progress.changes.isEmpty { changeQueue(at: index) { $0.apply(progress.changes, at: progress.height) } }
+        if !progress.changes.isEmpty { changeQueue(at: index) { $0.apply(progress.changes) } }
         if progress.outcome.releasesPending { machines[index].disk.journal += progress.envelopes }
         let entries: [OfferedTransaction?] = progress.envelopes.map { entry(for: $0, at: index) }
         answerFromLedger(.replay(.stepped(progress, entries)), to: index)

@@ -11,8 +11,9 @@ from support.constants import CONTRACT, DEV0, DEV1, KLAY, STRANGER
 
 # The pool takes 1,024 transactions of one sender, and a batch of JSON-RPC has at most 1,000 calls.
 BURST = 1_000
-# Init code that deploys the one byte 0x00.
+# Init code that deploys one or two zero bytes.
 TINY_CONTRACT = "0x60016000f3"
+LONGER_CONTRACT = "0x60026000f3"
 
 
 class ReplayCase(ForkCase):
@@ -77,6 +78,21 @@ class Dependencies(ReplayCase):
         self.assertEqual(self.counts(result), [5, 1, 0, [gift, spent, creation, deposit]])
         self.assertEqual([balance(self.nodes["rn1"], account) for account in (contract, CONTRACT)], [0, 1])
 
+    def test_a_payment_is_not_replayed_into_another_contract_and_stays_dropped(self):
+        self.start()
+        self.send("cn1", self.nodes, sender=DEV1)
+        self.partition()
+        creations = [self.nodes[name]("eth_sendTransaction", {"from": DEV0, "data": code}) for name, code in (("cn1", TINY_CONTRACT), ("cn2", LONGER_CONTRACT))]
+        [contract] = {mined(self.nodes[name], sent)["contractAddress"] for name, sent in zip(("cn1", "cn2"), creations, strict=True)}
+        deposit = self.send("cn2", ["cn2"], sender=DEV1, to=contract, value=hex(KLAY))
+        payment = self.send("cn2", ["cn2"], sender=DEV1, to=PAYEES[0])
+        self.heal()
+        self.assertEqual(self.counts(self.network.json("recover", "--prefer", "cn1")), [3, 0, 0, [creations[1], deposit, payment]])
+        # It takes the nonce of the deposit, so the dropped payment would be valid again.
+        self.send("cn1", self.nodes, sender=DEV1, to=PAYEES[0])
+        self.assertEqual(self.counts(self.network.json("rollback", 1, "--keep-transactions")), [2, 2, 0, []])
+        self.assertEqual([balance(self.nodes["rn1"], account) for account in (contract, PAYEES[0])], [0, 1])
+
 
 class LoneHolders(ReplayCase):
     """The twin is gone after `heal`, so only a ranger has the second branch."""
@@ -115,7 +131,7 @@ class FollowedBlocks(ReplayCase):
 
 
 class ManualMining(ReplayCase):
-    def test_the_queue_survives_a_restart_and_is_pending_until_a_block_is_mined(self):
+    def test_the_queue_survives_a_snapshot_and_a_restart_and_is_pending_until_a_block_is_mined(self):
         self.start(council=1, rangers=1)
         rpc = self.nodes["cn1"]
         rpc("evm_setAutomine", False)
@@ -125,6 +141,8 @@ class ManualMining(ReplayCase):
             sent.append(rpc.pay())
             rpc("evm_mine")
         self.assertEqual(self.counts(self.network.json("rollback", 1, "--keep-transactions")), [3, 3, 3, []])
+        self.network.run("snapshot", "save", "midway")
+        self.network.run("snapshot", "restore", "midway")
         for name in self.nodes:
             self.network.run("kill", name)
         self.network.run("up")

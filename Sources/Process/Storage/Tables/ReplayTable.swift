@@ -20,7 +20,7 @@ public struct DiscardedTransaction: Hashable, Sendable {
 
 /// The replay queue (Sources/Node/Replays/README.md).
 public struct ReplayTable: ReplayStore {
-    private static let columns: String = "position, batch, state, is_override, hash, content, traits"
+    private static let columns: String = "position, batch, state, is_override, hash, content, traits, code_hash"
     private static let isOpen: String = "state IN ('waiting', 'deferred', 'pending')"
 
     private let insert, readState, readLast, readAnyOpen, readTotals, readPage, readEnd: Statement
@@ -29,7 +29,8 @@ public struct ReplayTable: ReplayStore {
     init(_ database: Database) {
         insert = database.prepare(
             """
-            INSERT INTO replay(batch, state, is_override, hash, content, traits) VALUES (?1, ?2, ?3, ?4, ?5, ?6)
+            INSERT INTO replay(batch, state, is_override, hash, content, traits, code_hash)
+            VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
             """)
         readState = database.prepare("SELECT \(Self.columns) FROM replay WHERE state = ?1 ORDER BY position LIMIT ?2")
         readLast = database.prepare(
@@ -57,10 +58,10 @@ public struct ReplayTable: ReplayStore {
         deleteThrough = database.prepare("DELETE FROM replay WHERE position <= ?1")
         requeue = database.prepare(
             """
-            INSERT INTO replay(batch, state, is_override, hash, content, traits)
-            SELECT ?2 + dense_rank() OVER (ORDER BY batch) - 1, iif(state = 'pending', state, 'waiting'), is_override,
-                hash, content, traits
-            FROM replay WHERE position <= ?1 AND (\(Self.isOpen) OR state = 'dropped' AND height >= ?3) ORDER BY position
+            INSERT INTO replay(batch, state, is_override, hash, content, traits, code_hash, height, reason)
+            SELECT ?2 + dense_rank() OVER (ORDER BY batch) - 1, iif(state = 'deferred', 'waiting', state), is_override,
+                hash, content, traits, code_hash, height, reason
+            FROM replay WHERE position <= ?1 AND (\(Self.isOpen) OR state = 'dropped' AND ?3) ORDER BY position
             """)
     }
 
@@ -119,6 +120,7 @@ public struct ReplayTable: ReplayStore {
             group: row.uint64(1), state: try state(in: row), isOverride: row.int64(3) != 0, key: try row.hash(4),
             content: row.bytes(5), traits: .init(rawValue: row.uint64(6)))
         entry.position = row.uint64(0)
+        entry.codeHash = row.isNull(7) ? nil : try row.hash(7)
         return entry
     }
 
@@ -132,6 +134,7 @@ public struct ReplayTable: ReplayStore {
     func append(_ entries: [ReplayEntry]) throws(StorageError) {
         for entry in entries {
             insert.bind(1, entry.group).bind(2, entry.state.rawValue).bind(3, Int64(entry.isOverride ? 1 : 0))
+            if let code = entry.codeHash { insert.bind(7, code) } else { insert.bindNull(7) }
             try insert.bind(4, entry.key).bind(5, entry.content).bind(6, entry.traits.rawValue).run()
         }
     }
@@ -166,14 +169,13 @@ public struct ReplayTable: ReplayStore {
     /// The position of the last entry, or 0.
     func end() throws(StorageError) -> UInt64 { try readEnd.first { $0.uint64(0) } ?? 0 }
 
-    /// Moves what an earlier replay has left to the end, and deletes the rest of it. That includes the transactions that
-    /// were dropped on a state which this rollback discards.
+    /// Moves the undecided entries of an earlier replay to the end, and deletes the others.
     ///
     /// - Parameters:
     ///   - end: The last position of the earlier replay.
-    ///   - height: Of the last block that is kept.
-    func requeue(through end: UInt64, asGroup group: UInt64, after height: UInt64) throws(StorageError) {
-        try requeue.bind(1, end).bind(2, group).bind(3, height).run()
+    ///   - keepsDropped: Whether its dropped transactions stay listed. They never run again.
+    func requeue(through end: UInt64, asGroup group: UInt64, keepsDropped: Bool) throws(StorageError) {
+        try requeue.bind(1, end).bind(2, group).bind(3, Int64(keepsDropped ? 1 : 0)).run()
         try deleteThrough.bind(1, end).run()
     }
 }
