@@ -139,10 +139,9 @@ extension Node {
             $0.hello = hello
             $0.head = max($0.head, hello.head)
         }
-        if isNew {
-            note(.peerUp(name: hello.name, address: peer.address))
-            tellLocals(to: peer)
-        }
+        if isNew { note(.peerUp(name: hello.name, address: peer.address)) }
+        // Only the greeting shows whether the peer is on another branch, which must not get this one's cheat codes.
+        if isNew || !peer.hasGreetedInItsEra && isOfOurEra(peer) { tellLocals(to: peer) }
         offerProofs(to: [peer.number])
         if !hello.listen.isEmpty { table.learn(hello.listen, key: peer.address) }
         // Neither side may ever seal another block.
@@ -154,8 +153,7 @@ extension Node {
 
     /// Whether the peer has greeted with another block than this node has at that height.
     func hasOtherBranch(_ number: PeerNumber) -> Bool {
-        // A new era resets the peer's head, and its greeting follows.
-        guard let peer = table[number], let hello = peer.hello, peer.head >= hello.head, isOfOurEra(peer) else {
+        guard let peer = table[number], let hello = peer.hello, peer.hasGreetedInItsEra, isOfOurEra(peer) else {
             return false
         }
         return recentHash(at: hello.head).map { $0 != hello.headHash } ?? false
@@ -221,4 +219,9 @@ extension Node {
         maintainPool()
         maintainSidecars()
     }
+}
+
+extension Peer {
+    /// A new era resets the peer's head, and its greeting follows.
+    var hasGreetedInItsEra: Bool { hello.map { head >= $0.head } ?? false }
 }

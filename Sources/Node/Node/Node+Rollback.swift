@@ -93,7 +93,7 @@ extension Node {
         if isNews { table.update(number) { ($0.era, $0.head) = (identity, 0) } }
         guard let latest, identity != eras.identity.genesis else {
             // What was said before the two agreed was not heard.
-            if isNews, let peer = table[number] { tellLocals(to: peer) }
+            if isNews, let peer = table[number], peer.hasGreetedInItsEra { tellLocals(to: peer) }
             // The peer has ignored this era's announcements so far, and an idle chain does not repeat them.
             if isNews, identity == eras.identity.genesis, !isSettled(tail.height), let certificate = tail.certificate {
                 announce(certificate, to: [number])

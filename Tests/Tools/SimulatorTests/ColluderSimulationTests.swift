@@ -23,4 +23,8 @@ struct ColluderSimulationTests {
     @Test func `a node that follows a recovery late learns the head of an idle chain`() {
         #expect(Simulation.runColluders(seed: Seed(954)).violation == nil)
     }
+
+    @Test func `a pending cheat code stays on its branch if the fork follows a rollback`() {
+        #expect(Simulation.runColluders(seed: Seed(1_721)).violation == nil)
+    }
 }
