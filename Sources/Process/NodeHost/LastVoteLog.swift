@@ -9,10 +9,8 @@ struct LastVoteLog {
     private let path: String
     private let lockPath: String
 
-    /// - Parameter folder: Where the network keeps these records. Each is named after its node's directory.
-    init(of logPath: String, in folder: String) {
-        let node: String = URL(filePath: logPath).deletingLastPathComponent().deletingLastPathComponent()
-            .lastPathComponent
+    /// - Parameter folder: Where the network keeps these records.
+    init(of node: String, at logPath: String, in folder: String) {
         path = "\(folder)/\(node)"
         lockPath = logPath + ".lock"
     }

@@ -184,7 +184,7 @@ package struct NodeDisk {
         into memory: inout NodeMemory
     ) throws -> VoteLog {
         let path = settings.dataDirectory + "/votes.log"
-        let last: LastVoteLog? = folder.map { LastVoteLog(of: path, in: $0) }
+        let last: LastVoteLog? = folder.map { LastVoteLog(of: settings.name, at: path, in: $0) }
         let isOutdated: Bool = try last?.isOutdated() == true
         let opening = try VoteLog.open(
             path: path, genesis: chain.eras.identity.genesis, validator: key.publicKey.address,
