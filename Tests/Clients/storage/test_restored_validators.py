@@ -131,7 +131,7 @@ def test_data_that_was_moved_aside_and_back_is_not_trusted():
         network.run("stop", "cn1")
         shutil.copytree(data.rename(aside), data)
         network.run("start", "cn1")
-        payment = pay(ranger, 2)
+        payment = pay(ranger, 12)
         network.run("down")
         replace(data, aside)
         network.run("start", "cn1")
