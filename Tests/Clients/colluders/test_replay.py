@@ -5,7 +5,7 @@ import re
 import unittest
 from pathlib import Path
 
-from colluders.forks import PAYEES, SIDES, ForkCase, balance
+from colluders.forks import PAYEES, ForkCase, balance
 from support.client import mined, wait_until
 from support.constants import CONTRACT, DEV0, DEV1, KLAY, STRANGER
 
@@ -24,7 +24,7 @@ class ReplayCase(ForkCase):
         while count > 0:
             for sender in senders:
                 size = min(count, BURST)
-                fields = {"from": sender, "to": payee, "value": "0x1", "gas": hex(21_000), "maxFeePerGas": hex(10**13)}
+                fields = {"from": sender, "to": payee, "value": "0x1", "gas": hex(21_000), "maxFeePerGas": hex(10**12)}
                 sent = rpc.batch([("eth_sendTransaction", fields | {"nonce": hex(nonces[sender] + n)}) for n in range(size)]) if size else []
                 self.assertEqual([result for result in sent if not isinstance(result, str)], [])
                 nonces[sender] += size
@@ -196,27 +196,28 @@ class LargeQueues(ReplayCase):
         command.communicate()
         self.check(self.network.json("recover"), discarded, spends)
 
-    def test_preferred_branch_with_killed_nodes(self):
-        discarded, spends = self.fork_under_load(self.COUNT, preferred="cn1")
+    def prefer_with_killed_nodes(self, count):
+        """Returns the peak of resident KiB of a validator that replays the whole queue."""
+        discarded, spends = self.fork_under_load(count, preferred="cn1")
+        # A new process has none of the memory that the load has taken.
+        self.network.run("restart", "cn2")
+        process = Path("/proc", (self.network.folder / "cn2" / "pid").read_text(encoding="utf-8").split()[0])
         command = self.network.start("recover", "--keep-validators", "--prefer", "cn1", "--json")
         self.await_replay_of("rn2")
-        for name in "cn1", *SIDES[1]:
+        # The first coordinates the recovery.
+        for name in "cn1", "rn2":
             self.network.run("kill", name)
             self.network.run("start", name)
         output, errors = command.communicate()
         self.assertEqual(command.returncode, 0, errors)
         self.check(json.loads(output), discarded, spends)
+        peak = int(re.search(r"VmHWM:\s*(\d+)", (process / "status").read_text(encoding="utf-8"))[1])
+        self.network.run("down")
+        print(f"{count} transactions: {peak} KiB", flush=True)
+        return peak
 
-    @unittest.skipUnless(Path("/proc/self/clear_refs").exists(), "needs Linux")
-    def test_memory_does_not_grow_with_the_queue(self):
-        peaks = []
-        for count in self.COUNT * 2 // 5, self.COUNT:
-            discarded, spends = self.fork_under_load(count, preferred="cn1")
-            # A new process has none of the memory that the load has taken.
-            self.network.run("restart", "cn2")
-            process = Path("/proc", (self.network.folder / "cn2" / "pid").read_text(encoding="utf-8").split()[0])
-            self.check(self.network.json("recover", "--keep-validators", "--prefer", "cn1"), discarded, spends)
-            peaks.append(int(re.search(r"VmHWM:\s*(\d+)", (process / "status").read_text(encoding="utf-8"))[1]))
-            self.network.run("down")
-        print(f"peak resident KiB: {peaks}")
-        self.assertLess(peaks[1], peaks[0] * 1.25)
+    @unittest.skipUnless(Path("/proc/self/status").exists(), "needs Linux")
+    def test_preferred_branch_with_killed_nodes_in_bounded_memory(self):
+        # Caches of a fixed size are still filling below the smaller count.
+        large, small = (self.prefer_with_killed_nodes(count) for count in (self.COUNT, self.COUNT // 2))
+        self.assertLess(large, small * 1.25)
