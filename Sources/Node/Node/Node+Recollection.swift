@@ -53,8 +53,9 @@ extension Node {
     /// A larger council does not require the rangers' answers, because they need not connect to every validator.
     private func hasWaitedForRangers(_ known: Recollection) -> Bool {
         let witnesses: Witnesses = known.witnesses
-        return now >= Self.recallPatience
-            || witnesses.hasReadDisks && witnesses.rangers.allSatisfy(known.hasAnswer)
+        // Without the launcher, an empty list may only mean that the node has no roster.
+        let areKnown: Bool = witnesses.hasReadDisks || !witnesses.rangers.isEmpty
+        return now >= Self.recallPatience || areKnown && witnesses.rangers.allSatisfy(known.hasAnswer)
     }
 
     private var otherMembers: [Address] { nextCouncil.members.map(\.address).filter { $0 != address } }
