@@ -19,7 +19,7 @@ extension ReplayAccount {
         if discarded > 0 {
             say(
                 "\(included.grouped) of \(discarded.counted("transaction")) from \(source) "
-                    + "\(included == 1 ? "is" : "are") included again")
+                    + "\(included == 1 || discarded == 1 ? "is" : "are") included again")
         }
         for (hash, reason) in dropped.prefix(Self.listedMax) { say("dropped \(hash): \(reason)") }
         if dropped.count > Self.listedMax {

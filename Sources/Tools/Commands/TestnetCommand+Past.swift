@@ -7,6 +7,7 @@ import JSON
 import Launcher
 import NodeAPI
 import Primitives
+import Waiting
 
 struct RecoverCommand: ActionCommand, FormattedCommand {
     static let configuration = CommandConfiguration(
@@ -124,12 +125,28 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         ])
         guard outcome.replay.isComplete else { return Verdict(.unknown, document: document) }
         // On a chain that mines on request, no next block has shown that the council works.
-        guard !outcome.hasNextBlock, case let diagnosis = await network.diagnosis(), diagnosis.stall?.canAgree == false
+        guard !outcome.hasNextBlock, case let diagnosis = await diagnosisOnceVoting(of: network),
+            diagnosis.stall?.canAgree == false
         else { return Verdict(.yes, document: document) }
         say(network.pastable(diagnosis.text))
         return Verdict(.unknown, document: document)
     }
 
+    /// A validator whose vote log is a copy could not ask its peers while it was halted, and does so after the rollback.
+    private func diagnosisOnceVoting(of network: any NetworkView) async -> Diagnosis {
+        var diagnosis: Diagnosis = await network.diagnosis()
+        // No single node's event says that all have finished.
+        let poll: Poll = .init(every: .milliseconds(100), atMost: Self.recollectionTimeout)
+        while diagnosis.stall?.canAgree == false,
+            diagnosis.current.contains(where: { $0.status?.silentThrough != nil }),
+            await poll.next()
+        {
+            diagnosis = await network.diagnosis()
+        }
+        return diagnosis
+    }
+
+    private static let recollectionTimeout: Duration = .seconds(10)
     /// With more removed validators, one stands for all in the advice.
     private static let advicesMax: Int = 8
 
