@@ -19,6 +19,7 @@ extension Node {
         if let endpoint = table.missingLink(among: request.links, council: council(at: tail.height + 1)) {
             return .behind("it is not connected to \(endpoint)")
         }
+        if !request.links.isEmpty, isAwaitingFirstAnswers { return .behind("it is asking for its earlier votes") }
         let own: Position = position
         guard var target = request.target(on: own.chainID) else { return .reached }
         if own.isInLaterEra(than: target) {

@@ -39,6 +39,11 @@ extension Node {
             through: known.silentThrough ?? max(tail.height, known.head, longer?.height ?? 0) + 1, waitsFor: awaited)
     }
 
+    /// Whether the silence may still end by itself, as it does after the start of a copied network.
+    var isAwaitingFirstAnswers: Bool {
+        takesPart && now < Self.recallPatience + Self.maintenancePeriod * 2 && votingSilence != nil
+    }
+
     /// The nodes that must all answer. Only rangers can know the later blocks of a sole validator.
     private func required(by known: Recollection) -> [Address] {
         otherMembers.isEmpty && known.copy != nil ? known.witnesses.rangers : otherMembers
