@@ -36,8 +36,12 @@ extension NetworkRollback {
         var poll: Poll = Self.replayPoll
         var hasWaited: Bool = false
         while true {
-            let queues: [Queue] = try await latestQueues()
-            let silent: [String] = network.record.nodes.filter { isMissed($0, beside: queues, standIns) }.map(\.name)
+            let (queues, failed) = try await latestQueues()
+            let silent: [String] = network.record.nodes.filter {
+                // Without its database or a stand-in, nothing shows what a node that has failed to answer holds.
+                isMissed($0, beside: queues, standIns)
+                    || network.local == nil && standIns.isEmpty && failed.contains($0)
+            }.map(\.name)
             let undecided: UInt64 = queues.filter { !$0.status.waitsForMining }.reduce(0) { $0 + $1.status.undecided }
             if undecided < before { poll = Self.replayPoll }
             before = undecided
@@ -56,16 +60,19 @@ extension NetworkRollback {
         }
     }
 
-    /// Of the nodes that respond and have followed the latest rollback.
-    private func latestQueues() async throws(TestnetError) -> [Queue] {
+    /// Of the nodes that respond and have followed the latest rollback, and the running ones that do not respond.
+    private func latestQueues() async throws(TestnetError) -> (queues: [Queue], failed: [NodeRecord]) {
         try await network.refresh()
         let nodes: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) == .running }
         let answers: [ReplayStatus?] = try await together(nodes) { [network] node in
-            // `isMissed` accounts for a node that fails here.
+            // The caller accounts for a node that fails here.
             try? await network.chainClient(of: node).request(ReplayAPI.status())
         }
         guard let era = answers.compactMap(\.?.era).max() else { throw network.unavailable() }
-        return zip(nodes, answers).compactMap { node, status in status.flatMap { $0.era == era ? (node, $0) : nil } }
+        let queues: [Queue] = zip(nodes, answers).compactMap { node, status in
+            status.flatMap { $0.era == era ? (node, $0) : nil }
+        }
+        return (queues, zip(nodes, answers).filter { $1 == nil }.map(\.0))
     }
 
     /// Whether the node is not among `queues`, and may have undecided transactions that none of those has.
