@@ -23,6 +23,10 @@ _SHRINKING = "FIRETOWER_CHAOS_SHRINKING"
 _SHOWN_FAULTS_MAX = 15
 # The gateway and the options of each test that is running, by its id.
 _RUNS: dict[str, tuple[Chaos, list[str]]] = {}
+# The ids of those that have passed.
+_PASSED: set[str] = set()
+# The exit code of `firetower chaos` if no request or no fault has occurred.
+_NOT_CHECKED = 125
 
 
 class Chaos(Network):
@@ -97,9 +101,13 @@ def firetower_chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
             _RUNS[request.node.nodeid] = (chaos, options)
             yield chaos
     except FiretowerError as error:
-        pytest.fail(str(error), pytrace=False)
+        # A test that has failed or was skipped has no reason to meet its faults.
+        has_ended_early = request.node.nodeid in _RUNS and request.node.nodeid not in _PASSED
+        if not (has_ended_early and error.exit_code == _NOT_CHECKED):
+            pytest.fail(str(error), pytrace=False)
     finally:
         _RUNS.pop(request.node.nodeid, None)
+        _PASSED.discard(request.node.nodeid)
 
 
 def _shrink(item: pytest.Item, options: list[str]) -> str:
@@ -117,6 +125,8 @@ def _shrink(item: pytest.Item, options: list[str]) -> str:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report = (yield).get_result()
+    if report.passed and report.when == "call" and item.nodeid in _RUNS:
+        _PASSED.add(item.nodeid)
     if report.failed and item.nodeid in _RUNS:
         chaos, options = _RUNS[item.nodeid]
         try:
