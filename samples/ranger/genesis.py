@@ -40,6 +40,8 @@ FIRST_VALIDATOR_SLOT: int = 256
 FLAGS: set[str] = {"children", "councilVotes", "court", "development", "klaytnTransactions", "parameterVotes"}
 FEATURES: set[str] = {
     "blobs", "chainTree", "isolatedMessages", "overrides", "rewardTokens", "safeSlashing", "servicePartners", "stagedProofs"}
+# Older chains lack it. It changes only the mailbox.
+OPTIONAL_FEATURES: set[str] = {"escrowRefunds"}
 FIXED_FIELDS: dict[str, Any] = {
     "ommers_hash": hash_of([]), "difficulty": 0, "nonce": bytes(8), "withdrawals_root": EMPTY_ROOT,
     "requests_hash": sha256().digest()}
@@ -106,7 +108,7 @@ def read_rules(file: dict[str, Any]) -> Rules:
             "committeeSizeMax", "timestampDriftMilliseconds", "elasticity", "baseFeeChangeDenominator",
             "gasLimitBoundDivisor", "gasLimitMin")),
         number(rest.pop("codeBytesMax", 24_576))])
-    other = ({key for key in rest if rest[key] is not False} ^ FLAGS) | (features.keys() ^ FEATURES)
+    other = ({key for key in rest if rest[key] is not False} ^ FLAGS) | ((features.keys() - OPTIONAL_FEATURES) ^ FEATURES)
     for name, feature in features.items():
         if feature["version"] != 1 or ("parameters" in feature) != (name in ("blobs", "chainTree")):
             other.add(name)
@@ -165,7 +167,7 @@ class Genesis:
         self.recovery_keys: list[bytes] = decode(parameters["chainTree"])[0]
         if self.economy:
             parameters["economy"] = encode(self.economy)
-        names = sorted(FLAGS | FEATURES | parameters.keys())
+        names = sorted(FLAGS | features.keys() | parameters.keys())
         rules = [RULES_VERSION, *self.rules, [[name.encode(), 1, parameters.get(name, b"")] for name in names]]
 
         validators = [Validator(from_hex(one["publicKey"]), from_hex(one["rewardAddress"])) for one in file["council"]]

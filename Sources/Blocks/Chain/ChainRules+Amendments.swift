@@ -10,6 +10,8 @@ extension FeatureEntry {
     package static let isolatedMessages: FeatureEntry = FeatureEntry(name: "isolatedMessages")
     /// The amendment with which the council approves services whose rewards are not capped by their fees (partners.md).
     package static let servicePartners: FeatureEntry = FeatureEntry(name: "servicePartners")
+    /// The amendment with which a forced exit refunds the KLAY that a bridge had in transit to whoever had sent it.
+    package static let escrowRefunds: FeatureEntry = FeatureEntry(name: "escrowRefunds")
     /// The option with which overrides can also set a beacon root or a very low gas limit, and impersonate signatures.
     package static let extendedOverrides: FeatureEntry = FeatureEntry(name: "extendedOverrides")
     /// The option with which the child of a block with the base fee 0 has the base fee 0, as in anvil.
@@ -20,6 +22,7 @@ extension ChainRules {
     package var hasSafeSlashing: Bool { feature(named: FeatureEntry.safeSlashing.name) != nil }
     package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
     package var hasIsolatedMessages: Bool { feature(named: FeatureEntry.isolatedMessages.name) != nil }
+    package var hasEscrowRefunds: Bool { feature(named: FeatureEntry.escrowRefunds.name) != nil }
     package var hasServicePartners: Bool { economy != nil && feature(named: FeatureEntry.servicePartners.name) != nil }
     package var keepsZeroBaseFee: Bool { feature(named: FeatureEntry.lastingZeroBaseFee.name) != nil }
     package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }

@@ -5,6 +5,7 @@ extension ChainFeature {
     /// own, so every program knows them. New networks get them by default, and older chains keep their rules.
     package static let amendments: [ChainFeature] = [
         amendment(BlobRules.featureName) { $0.blobsProblem },
+        amendment(FeatureEntry.escrowRefunds.name),
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         .rewardTokens,

@@ -29,6 +29,10 @@ def __init__(beneficiary: address, neighbour: uint64, partner: address):
 BALANCE, DEPOSIT = 0, 2
 
 
+def bridge_abi():
+    return compiled((CONTRACTS / "TokenBridge.vy").read_text(encoding="utf-8"))["abi"]
+
+
 def slot(*words):
     return int.from_bytes(keccak(b"".join((int(word, 16) if isinstance(word, str) else word).to_bytes(32) for word in words)))
 
@@ -81,6 +85,11 @@ class Tree(Networks):
         self.transact(node, token.functions.transfer(address, gold * UNIT))
         return address
 
+    def request_klay(self, node, bridge, amount, to):
+        """Development account 1 sends KLAY through a bridge."""
+        request = node.eth.contract(bridge, abi=bridge_abi()).functions.requestKLAYTransfer(to, amount * KLAY, b"")
+        self.assertEqual(node.receipt(request.transact({"from": self.friend, "value": amount * KLAY}))["status"], 1)
+
     def gold_of(self, account):
         return self.balance(self.parent, self.gold.address, account) / UNIT
 
@@ -106,7 +115,7 @@ class Tree(Networks):
             nodes |= {bytes(one) for part in [proof["accountProof"], *(s["proof"] for s in proof["storageProof"])] for one in part}
         headers = [bytes.fromhex(node.ask("debug_getRawHeader", hex(at))[2:]) for node, at in ((self.shop, upper), (self.till, lower))]
         proof = encode(["bytes[]", "bytes[]", "address", "uint64", "uint64", "bytes"], [headers, list(nodes), NOBODY, 0, 0, b""])
-        bridge = self.parent.eth.contract(self.upper, abi=compiled((CONTRACTS / "TokenBridge.vy").read_text(encoding="utf-8"))["abi"])
+        bridge = self.parent.eth.contract(self.upper, abi=bridge_abi())
         with self.assertRaisesRegex(ContractLogicError, reason):
             bridge.functions.exitTokens(self.gold.address, [escrow], kind, subject, proof).call()
 
@@ -126,24 +135,30 @@ class FrozenParent(Tree):
         # Without endorsements no message reaches a parent. These stay in transit: a refund, a withdrawal and a deposit
         # between shop and till, and the refund of a withdrawal that the root rejects.
         late = ("--timeout", "0")
+        klay = [node.eth.get_balance(self.friend) for node in (self.parent, self.shop, self.till)]
         self.transact(self.shop, self.registry(self.shop).setRangers(self.till.eth.chain_id, [heir]))
+        self.request_klay(self.shop, self.lower, 1, to=created)
         self.send(TILL, wrapped, "--id", 2, "--recipient", PROXY, *late, code=IN_FLIGHT)
-        self.till.wait("it is rejected", lambda: self.bridge("status", "--child", TILL)["transfers"][0]["state"] == "refunding")
+        self.till.wait("it is rejected", lambda: self.bridge("status", "--child", TILL)["transfers"][-1]["state"] == "refunding")
+        self.request_klay(self.till, self.lower, 2, to=self.friend)
         self.send(TILL, self.on_till, 7, *late, to="parent", code=IN_FLIGHT)
         self.checkpoint(self.shop, self.till, "latest")
         self.firetower("stop", "rn1", "--child", TILL)
         self.transact(self.shop, self.registry(self.shop).setRangers(self.till.eth.chain_id, []))
         self.send(TILL, self.on_shop, 9, *late, code=IN_FLIGHT)
+        self.request_klay(self.shop, self.lower, 4, to=self.friend)
         last = self.registry(self.shop).latest(self.till.eth.chain_id)
         self.shop.wait("it is final", lambda: self.registry(self.shop).finalized(self.till.eth.chain_id).call() == last.call())
         self.transact(self.parent, self.registry(self.parent).setRangers(self.shop.eth.chain_id, [heir]))
         self.send(SHOP, wrapped, "--id", 3, "--recipient", self.gold.address, *late, to="parent", code=IN_FLIGHT)
+        self.request_klay(self.shop, self.upper, 8, to=self.gold.address)
         self.freeze(self.parent, self.shop, SHOP)
         self.transact(self.parent, self.registry(self.parent).setRangers(self.shop.eth.chain_id, []))
 
         for _ in range(2):
-            self.exit(self.shop, self.till, self.owner)
+            self.exit(self.shop, self.till, self.owner, self.friend)
             self.assertEqual(self.gold_of(self.owner), 900 + 41 - 3 + 9)
+            self.assertEqual(self.parent.eth.get_balance(self.friend), klay[0] + klay[2] + (1 + 4) * KLAY)
         self.assertEqual([art.functions.ownerOf(number).call() for number in (1, 2, 3)], [self.owner, self.owner, self.upper])
         self.assert_rejected("back already", self.lower, BALANCE, int(self.owner, 16))
         self.assert_rejected("no refund is due", self.lower, DEPOSIT, delivered)
@@ -156,6 +171,7 @@ class FrozenParent(Tree):
         self.firetower("reset", "--child", SHOP)
         self.assertEqual((self.gold_of(self.owner), self.gold_of(heir), self.parent.eth.get_balance(heir)), (995, 5, KLAY))
         self.assertEqual(art.functions.ownerOf(3).call(), self.owner)
+        self.assertEqual(self.parent.eth.get_balance(self.friend), sum(klay))
 
 
 class BothFrozen(Tree):

@@ -21,10 +21,12 @@ struct ChainTree {
         let number: UInt64
     }
 
-    init() throws {
+    /// - Parameter amendments: Further ones of the root.
+    init(amendments: [FeatureEntry] = []) throws {
         let key = recoveryKey.publicKey
         let root = try SampleChain(changingRules: {
             ($0.canHaveChildren, $0.features) = (true, [ChainTreeRules(recoveryKey: key, root: nil).entry])
+            $0.features += amendments
         })
         let known = ChainTreeRules.Root(genesis: root.genesis.hash, era: 0, recoveryKey: key)
         chains = [root]

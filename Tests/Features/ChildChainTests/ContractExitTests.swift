@@ -24,13 +24,15 @@ private struct ContractTree {
 
     var line: [UInt64] { (1...depth).map(tree.id) }
 
-    init(depth: Int) throws {
-        (tree, self.depth) = (try ChainTree(), depth)
+    /// - Parameter constructor: Runs before the code is returned.
+    init(depth: Int, amendments: [FeatureEntry] = [], constructor: Bytes = []) throws {
+        (tree, self.depth) = (try ChainTree(amendments: amendments), depth)
         try tree.deposit(500, from: 0, to: 1)
         try tree.deposit(100, from: 1, to: 2)
         creator = tree.chains[depth].accountKeys[1].address
         contract = createAddress(sender: creator, nonce: 0)
-        try create(SampleContract.creation(of: Self.forwarder))
+        // PUSH15 code PUSH0 MSTORE PUSH1 15 PUSH1 17 RETURN
+        try create(constructor + [0x6e] + Self.forwarder + [0x5f, 0x52, 0x60, 15, 0x60, 17, 0xf3])
     }
 
     mutating func create(_ code: Bytes) throws {
@@ -129,6 +131,28 @@ private struct ContractTree {
         let single = MailboxABI.refundContract.data((chains.line, true, proof.encoded))
         #expect(try chains.gain(of: chains.creator, by: single) == 2 * klay)
         #expect(try chains.gain(of: chains.creator, by: single) == nil)
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func `only with the amendment, an escrow's message is refunded to its requester`(isAmended: Bool, isEscrow: Bool)
+        throws
+    {
+        let slot: UInt256 = EscrowRequest.slot(number: 1) &+ 1
+        let store: Bytes = [0x73] + ChainTree.user.bytes + [0x7f] + slot.hash.bytes + [0x55]
+        var chains = try ContractTree(depth: 2, amendments: isAmended ? [.escrowRefunds] : [], constructor: store)
+        if isEscrow { try chains.callMailbox(MailboxABI.setBeneficiary.data(SystemAddress.mailbox)) }
+        let message = Letter(from: chains.contract, to: chains.creator, value: 2 * klay)
+        try chains.callMailbox(MailboxCall.send(to: chains.tree.id(1), message.to, gas: 0), value: message.value)
+        try chains.freeze()
+        var proof = try chains.proof()
+        proof.witness += try chains.tree.chains[2].witness(of: chains.contract, [slot])
+        proof.witness += try chains.tree.chains[2].witness(ofAccounts: [ChainTree.user])
+        proof.messageNumber = 1
+        proof.message = message.rlp
+        let refund = MailboxABI.refundContract.data((chains.line, true, proof.encoded))
+        let payee: Address = isEscrow ? ChainTree.user : chains.creator
+        #expect(try chains.gain(of: payee, by: refund) == (isAmended || !isEscrow ? 2 * klay : nil))
+        #expect(try chains.gain(of: payee, by: refund) == nil)
     }
 
     @Test func `a refund on its way to a contract goes to its payee, and a withdrawal is not refunded`() throws {

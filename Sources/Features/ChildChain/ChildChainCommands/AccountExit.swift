@@ -64,22 +64,30 @@ extension ExitLine {
         -> ExitResult
     {
         var result = ExitResult()
-        guard try await payer.genesis().rules.hasTreeRules else { return result }
+        let rules: ChainRules = try await payer.genesis().rules
+        guard rules.hasTreeRules else { return result }
         for toParent in last == 0 ? [false] : [false, true] {
             for (number, message) in try await messagesInTransit(toParent: toParent) {
                 var prover = ExitProver(self)
                 let (owner, index) = (message.refundee, home(of: message, toParent: toParent))
-                guard !message.value.isZero, index >= 0, isWanted(owner),
-                    try await !prover.code(of: owner, on: index).isEmpty,
+                guard !message.value.isZero, index >= 0, try await !prover.code(of: owner, on: index).isEmpty,
                     try await prover.progress(of: .message(toParent: toParent, number: number)).isZero
                 else { continue }
+                let requester: Address? = try await prover.requester(of: message, number: number, on: index)
+                guard isWanted(requester ?? owner) else { continue }
                 if !toParent {
                     let slots = [Lane(to: id).takenBackSlot, Lane(to: id).slot(ofSkipped: number)]
                     let words = try await prover.words(slots, of: SystemAddress.mailbox, on: last - 1)
                     guard UInt256(number) > words[0] || !words[1].isZero else { continue }
                 }
+                if let requester, !rules.hasEscrowRefunds {
+                    result.failures.append(
+                        "\(message.value.formattedKLAY) that \(requester) has sent through the bridge \(owner), because "
+                            + "chain \(payer.chainID) lacks the \(FeatureEntry.escrowRefunds.name) amendment")
+                    continue
+                }
                 try await prover.prove(message, number: number, toParent: toParent)
-                result += try await payContract(owner, on: index, message.value, prover, paidBy: key) {
+                result += try await payContract(requester ?? owner, on: index, message.value, prover, paidBy: key) {
                     MailboxABI.refundContract.data((ids, toParent, $0))
                 }
             }

@@ -80,6 +80,18 @@ struct ExitProver {
         return creator
     }
 
+    /// The account for which an escrow has sent the value of a message. Nil for the message of any other contract.
+    mutating func requester(of message: Letter, number: UInt64, on index: Int) async throws(ChainError) -> Address? {
+        let contract: Address = message.refundee
+        let named: UInt256 = try await word(ExitProof.beneficiarySlot(of: contract), on: index)
+        guard
+            EscrowRequest.isEscrow(contract, naming: named, parent: line.client(line.last - 1).chainID, child: line.id)
+        else { return nil }
+        let slot: UInt256 = EscrowRequest.senderSlot(of: message, number: number)
+        let sender: UInt256 = try await word(slot, of: contract, on: index)
+        return sender.isZero ? nil : Address(lastBytesOf: sender.hash)
+    }
+
     private mutating func hasKey(_ account: Address, on index: Int) async throws(ChainError) -> Bool {
         let code = try await code(of: account, on: index)
         return code.isEmpty || isDelegation(code)

@@ -23,7 +23,7 @@ struct TokenExit {
     /// The storage layout of the bridge and the wrapped tokens.
     private enum Slot {
         static let (neighbour, partner, twins): (UInt256, UInt256, UInt256) = (0, 1, 3)
-        static let (requests, hasLeft, exited): (UInt256, UInt256, UInt256) = (7, 8, 9)
+        static let (hasLeft, exited): (UInt256, UInt256) = (8, 9)
         static let (balances, owners): (UInt256, UInt256) = (1, 2)
 
         static func entry(_ mapping: UInt256, _ key: UInt256) -> UInt256 { TokenExit.hash(mapping, key) }
@@ -145,8 +145,7 @@ struct TokenExit {
         var claims: [(Claim, ExitProver)] = []
         for (number, proven) in due {
             var prover = proven
-            // The fields of a request are its token type, sender, token, value or id, and whether it has failed.
-            let slots = (UInt64(0)..<5).map { Slot.entry(Slot.requests, UInt256(number)) &+ UInt256($0) }
+            let slots = (UInt64(0)..<5).map { EscrowRequest.slot(number: number) &+ UInt256($0) }
             let words = try await prover.words(slots, of: bridge, on: source)
             guard !words[0].isZero, words[2] == UInt256(tokens[source + 1]) else { continue }
             let claim = Claim(

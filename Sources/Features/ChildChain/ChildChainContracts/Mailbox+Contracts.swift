@@ -57,7 +57,18 @@ extension Mailbox {
         let home = isOnParent ? chains.parentState : chains.state
         let isContract = try call.isContract(message.refundee, in: home)
         try call.require(isContract, "\(message.refundee) is not a contract")
-        let payee = try requirePayee(of: message.refundee, in: home, proof, &call)
+        var owner: Address = message.refundee
+        if rules.hasEscrowRefunds {
+            let named: UInt256 = try call.provenWord(ExitProof.beneficiarySlot(of: owner), in: home)
+            let parent: UInt64 = lane(onParent: false, chains).chain
+            if EscrowRequest.isEscrow(owner, naming: named, parent: parent, child: chains.id) {
+                let slot: UInt256 = EscrowRequest.senderSlot(of: message, number: number)
+                let sender: UInt256 = try call.proven { () throws(StateGap) in try home.storage(message.refundee, slot)
+                }
+                if !sender.isZero { owner = Address(lastBytesOf: sender.hash) }
+            }
+        }
+        let payee = try requirePayee(of: owner, in: home, proof, &call)
         let claim = DescendantClaim.message(toParent: toParent, number: number)
         try payOnce(claim, message.value, to: payee, on: chains, escrowedFor: line.count, &call)
     }
