@@ -1,6 +1,7 @@
 import JSON
 import Platform
 import Primitives
+import Providers
 
 // Addresses that the user gives to a fork, to `follow` or to the gateway. Only these use proxies and follow redirects.
 extension RPCAddress {
@@ -69,15 +70,20 @@ extension RPCAddress {
 
     /// A response, or a batch of them, without secrets in its errors. Results and a contract's output stay as they are.
     func redactingErrors(in document: JSONValue) -> JSONValue {
+        guard !secrets.isEmpty else { return document }
+        if let responses = document.array { return .array(responses.map(redactingErrors)) }
+        guard let error = document["error"] else { return document }
+        // A contract's reason may have a word of the path, such as "eth", and never has the key.
+        let hasRun: Bool = ProviderError(json: error).cause == .execution
         func redacted(_ value: JSONValue) -> JSONValue {
-            if let text = value.string { return text.hasPrefix("0x") ? value : .string(redacting(text)) }
+            if let text = value.string {
+                return text.hasPrefix("0x") ? value : .string(redacting(text, keepsShortWords: hasRun))
+            }
             if let items = value.array { return .array(items.map(redacted)) }
             return value.object.map { .object(JSONObject($0.members.map { .init($0.name, redacted($0.value)) })) }
                 ?? value
         }
-        guard !secrets.isEmpty else { return document }
-        if let responses = document.array { return .array(responses.map(redactingErrors)) }
-        guard let error = document["error"], case let clean = redacted(error), clean != error else { return document }
-        return document.setting(["error": clean])
+        let clean: JSONValue = redacted(error)
+        return clean == error ? document : document.setting(["error": clean])
     }
 }

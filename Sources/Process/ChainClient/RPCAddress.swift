@@ -60,11 +60,11 @@ public struct RPCAddress: Hashable, Sendable {
         self.endpoint = endpoint
         isSecure = scheme == "https"
         target = path.first == "/" ? String(path) : "/" + path
-        keepSecret(target.split(whereSeparator: { "/?&=".contains($0) }).map(String.init))
+        for part in target.split(whereSeparator: { "/?&".contains($0) }) { keepSecret(part.split(separator: "=")) }
         guard !credentials.isEmpty else { return }
         let pair = Data(credentials.joined(separator: [UInt8(ascii: ":")])).base64EncodedString()
         headers = [Header(name: "Authorization", value: "Basic " + pair)]
-        keepSecret([pair] + credentials.map { String(decoding: $0, as: UTF8.self) })
+        secrets += ([pair] + credentials.map { String(decoding: $0, as: UTF8.self) }).filter { !$0.isEmpty }
     }
 
     /// How a request names the server.
@@ -101,7 +101,7 @@ public struct RPCAddress: Hashable, Sendable {
         var address = self
         address.headers.removeAll { $0.name.lowercased() == parts[0].lowercased() }
         address.headers.append(Header(name: String(parts[0]), value: String(value)))
-        address.keepSecret(value.split(separator: " ").map(String.init))
+        address.keepSecret(value.split(separator: " "))
         return address
     }
 
@@ -110,7 +110,7 @@ public struct RPCAddress: Hashable, Sendable {
         guard let token, !headers.contains(where: { $0.name.lowercased() == "authorization" }) else { return self }
         var address: RPCAddress = self
         address.headers.append(Header(name: "Authorization", value: "Bearer " + token.revealed))
-        address.keepSecret([token.revealed])
+        address.secrets.append(token.revealed)
         return address
     }
 
@@ -119,18 +119,31 @@ public struct RPCAddress: Hashable, Sendable {
         "accept-encoding", "connection", "content-length", "content-type", "host", "transfer-encoding",
     ]
 
-    /// `text` without what is secret: servers repeat a key that they refuse.
-    func redacting(_ text: String) -> String {
-        var text = text
-        for secret in secrets {
-            text = text.split(separator: secret, omittingEmptySubsequences: false).joined(separator: "…")
+    /// A shorter secret may also be a piece of an ordinary word, as "rpc" and "eth" are.
+    private static let distinctBytesMin: Int = 8
+
+    /// `text` without the secrets, because servers repeat a key that they refuse. A short one must be a whole word.
+    func redacting(_ text: String, keepsShortWords: Bool = false) -> String {
+        var text: String = text
+        for secret in secrets.sorted(by: { $0.utf8.count > $1.utf8.count }) where !secret.isEmpty {
+            let isShort: Bool = secret.utf8.count < Self.distinctBytesMin
+            if isShort, keepsShortWords { break }
+            let pieces: [Substring] = text.split(separator: secret, omittingEmptySubsequences: false)
+            text = String(pieces[0])
+            for piece in pieces.dropFirst() {
+                let isInWord: Bool = [text.last, piece.first].contains { neighbor in
+                    neighbor.map { $0.isLetter || $0.isNumber || $0 == "_" } ?? false
+                }
+                text += (isShort && isInWord ? secret : "…") + piece
+            }
         }
         return text
     }
 
-    /// Only what is long enough to be a key: texts would make no sense without "rpc" and "v3".
-    private mutating func keepSecret(_ texts: [String]) {
-        secrets += texts.filter { $0.utf8.count >= 8 }
+    /// A short first word of several is a name, as in `key=VALUE` and `Bearer TOKEN`.
+    private mutating func keepSecret(_ words: [Substring]) {
+        let hasName: Bool = words.count > 1 && words[0].utf8.count < Self.distinctBytesMin
+        secrets += words.dropFirst(hasName ? 1 : 0).map(String.init)
     }
 }
 

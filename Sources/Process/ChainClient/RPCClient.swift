@@ -142,9 +142,11 @@ public final class RPCClient: Sendable {
     private func outcome(of answer: JSONValue) throws(RPCClientError) -> Result<JSONValue, RPCRefusal> {
         if let error = answer["error"], !error.isNull {
             let message = error["message"]?.string ?? error.string ?? "no message"
+            let shown: String = address.redacting(
+                message, keepsShortWords: ProviderError(json: error).cause == .execution)
             return .failure(
                 RPCRefusal(
-                    code: error["code"]?.int64 ?? 0, message: address.redacting(message), data: error["data"]?.string))
+                    code: error["code"]?.int64 ?? 0, message: shown, data: error["data"]?.string))
         }
         guard let result = answer["result"] else {
             throw .malformed(endpoint, reason: "neither result nor error in \(answer.kind)")
@@ -188,8 +190,12 @@ public final class RPCClient: Sendable {
 
     private func relayed(_ answer: ServerAnswer) throws(RPCClientError) -> Relayed {
         guard !answer.isGood else { return (answer.status, redactingErrors(in: try content(of: answer)), nil) }
-        let text: String = address.redacting(String(decoding: try content(of: answer), as: UTF8.self))
-        return (answer.status, Bytes(text.utf8), answer.retryAfter)
+        let body: Bytes = try content(of: answer)
+        let document: JSONValue? = JSONValue(responseWithErrors: body, status: answer.status)
+        // A short secret may also be the id of a response, so only the errors of JSON-RPC are searched for it.
+        let isRPC: Bool = (document?.array?.first ?? document)?["id"] != nil
+        let text: String = .init(decoding: isRPC ? redactingErrors(in: body) : body, as: UTF8.self)
+        return (answer.status, Bytes(address.redacting(text, keepsShortWords: isRPC).utf8), answer.retryAfter)
     }
 
     /// Some providers repeat a key that they refuse, with HTTP status 200.

@@ -1,5 +1,6 @@
 import Fixtures
 import Foundation
+import JSON
 import Primitives
 import Testing
 
@@ -46,6 +47,17 @@ import Testing
         #expect(throws: RPCAddressError.self) {
             try RPCAddress(provider: "https://a.example").redirected(to: "http://a.example")
         }
+    }
+
+    @Test func `a secret of any length is removed from an error, and other words stay`() throws {
+        let address = try RPCAddress(
+            provider: "http://me:pw@a.example/eth/k3y?key=q7", headers: ["Authorization: Bearer t0k", "X-Key: 1"])
+        #expect(address.redacting("key k3y, 'q7', me:pw, Bearer t0k and 1") == "key …, '…', …:…, Bearer … and …")
+        #expect(address.redacting("eth_call is a method of 100") == "eth_call is a method of 100")
+        let refusal: JSONValue = ["id": 1, "error": ["code": 1, "message": "/eth/k3y"]]
+        #expect(address.redactingErrors(in: refusal) == ["id": 1, "error": ["code": 1, "message": "/…/…"]])
+        let revert: JSONValue = ["id": 1, "error": ["code": 3, "message": "execution reverted: no eth"]]
+        #expect(address.redactingErrors(in: revert) == revert)
     }
 
     @Test func `aliases come from the nearest foundry toml, and variables also from its env file`() throws {
