@@ -6,10 +6,34 @@ import Testing
         var schedule = FaultSchedule([rule], seed: seed)
         let methods = (0..<60).map { $0 % 3 == 0 ? "eth_call" : "eth_getLogs" }
         return stride(from: 0, to: methods.count, by: size).flatMap { start in
-            schedule.decide(onCalls: Array(methods[start..<start + size]), at: .zero) { _, _ in true }.map {
-                start + $0.call
-            }
+            let decisions = schedule.decide(onCalls: Array(methods[start..<start + size]), at: .zero) { _, _ in true }
+            return decisions.filter { schedule.takeOccasion($0) }.map { start + $0.call }
         }
+    }
+
+    @Test(arguments: [1, 60])
+    func `a rare rule strikes once within its first occasions, wherever its seed says`(batch: Int) {
+        var rule = GatewayRule(.lostTransaction, words: [])
+        rule.threshold = 1
+        let found = Set((0..<100).map { strikes(of: rule, seed: $0, batch: batch) })
+        #expect(found == Set((0..<Int(FaultSchedule.firstOccasions)).map { [$0] }))
+        rule.threshold = 0
+        #expect(strikes(of: rule, seed: 1, batch: batch) == [])
+    }
+
+    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    func `a rule with a rate is not due before it strikes, and calls without an occasion do not count`(seed: UInt64) {
+        var rule = GatewayRule(.missingLogs, words: [])
+        rule.threshold = 1
+        var schedule = FaultSchedule([rule], seed: seed)
+        schedule.watchAllRules()
+        let decisions = schedule.decide(onCalls: Array(repeating: "eth_getLogs", count: 60), at: .zero) { _, _ in true }
+        var hasStruck = false
+        for decision in decisions.suffix(Int(FaultSchedule.firstOccasions)) {
+            hasStruck = schedule.takeOccasion(decision) || hasStruck
+            #expect(schedule.due.isEmpty != hasStruck)
+        }
+        #expect(hasStruck)
     }
 
     @Test(arguments: 1...20 as ClosedRange<UInt64>)

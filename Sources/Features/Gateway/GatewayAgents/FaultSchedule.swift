@@ -9,15 +9,13 @@ package struct FaultDecision: Sendable {
     package let call: Int
     package let method: String
     package let ordinal: UInt64
-    /// False only for a rule in `FaultSchedule.watched`.
-    package let strikes: Bool
+    /// Whether the rule's `rate` or `at` has chosen it. `FaultSchedule.strikes` has the last word.
+    let isChosen: Bool
     /// For the fault's details, such as its jitter.
     package var generator: SeededGenerator
 }
 
 extension [FaultDecision] {
-    package subscript(fault: GatewayFault) -> FaultDecision? { first { $0.rule.fault == fault && $0.strikes } }
-
     /// Whether it matters if the fault could have an effect.
     package func concern(_ fault: GatewayFault) -> Bool { contains { $0.rule.fault == fault } }
 }
@@ -26,12 +24,22 @@ extension [FaultDecision] {
 ///
 /// A decision depends only on the seed, the rule, the method and how often the rule has met that method. So neither the
 /// other rules nor calls of other methods change it, which lets a failure survive shrinking.
+///
+/// The exception is the first strike of a rule with a rate, which comes at a seeded one of its first few occasions at the
+/// latest. An occasion is a decision for which the fault can have an effect.
 package struct FaultSchedule: Sendable {
     package let rules: [GatewayRule]
     package let seed: UInt64
-    /// The rules, as they are written, that also get a decision if they do not strike.
-    package var watched: Set<String> = []
+    /// The rules, as they are written, that should have struck by now. Complete only after `watchAllRules`.
+    package private(set) var due: Set<String> = []
+    /// The positions of the rules that also get a decision if they are not chosen, until they are due.
+    private var watched: Set<Int>
+    /// By position: how many more occasions a rule with a rate may let pass. Nil once it has struck.
+    private var sparedOccasions: [UInt64?]
     private var counts: [[String: UInt64]]
+
+    /// A rule with a rate strikes within this many occasions.
+    package static let firstOccasions: UInt64 = 5
 
     /// What chain faults count under.
     package static let blockMethod: String = "block"
@@ -40,6 +48,36 @@ package struct FaultSchedule: Sendable {
 
     package init(_ rules: [GatewayRule], seed: UInt64) {
         (self.rules, self.seed, counts) = (rules, seed, rules.map { _ in [:] })
+        sparedOccasions = rules.map { $0.isRandom ? Self.hash($0.drawKey, with: seed) % Self.firstOccasions : nil }
+        watched = Set(rules.indices.filter { rules[$0].isRandom })
+    }
+
+    /// Also notices the occasions of the rules without a rate.
+    package mutating func watchAllRules() { watched = Set(rules.indices) }
+
+    /// Whether the fault would strike if this decision were an occasion.
+    package func strikes(_ decision: FaultDecision) -> Bool {
+        decision.isChosen || (isOwn(decision) && sparedOccasions[decision.position] == 0)
+    }
+
+    /// Counts the decision as an occasion, and returns whether the fault strikes.
+    package mutating func takeOccasion(_ decision: FaultDecision) -> Bool {
+        let isStruck: Bool = strikes(decision)
+        guard isOwn(decision), watched.contains(decision.position) else { return isStruck }
+        if !isStruck, let spared = sparedOccasions[decision.position] {
+            sparedOccasions[decision.position] = spared - 1
+        } else {
+            sparedOccasions[decision.position] = nil
+            watched.remove(decision.position)
+            due.insert(decision.rule.description)
+        }
+        return isStruck
+    }
+
+    /// False if the rules were replaced while the decision's request was under way.
+    private func isOwn(_ decision: FaultDecision) -> Bool {
+        rules.indices.contains(decision.position) && rules[decision.position].fault == decision.rule.fault
+            && rules[decision.position].words == decision.rule.words
     }
 
     package func has(_ fault: GatewayFault) -> Bool { rules.contains { $0.fault == fault } }
@@ -94,11 +132,11 @@ package struct FaultSchedule: Sendable {
             if rule.unit == .request, rule.ordinals.isEmpty, !drawn.insert(position).inserted { continue }
             let occasion: UInt64 = Self.hash("\(rule.fault.rawValue) \(method) \(ordinal)", with: seed)
             let draw: UInt64 = Self.hash(rule.drawKey, with: occasion) >> (64 - GatewayRule.drawBits)
-            let strikes: Bool = rule.ordinals.isEmpty ? draw < rule.threshold : rule.ordinals.contains(ordinal)
-            guard strikes || watched.contains(rule.description) else { continue }
+            let isChosen: Bool = rule.ordinals.isEmpty ? draw < rule.threshold : rule.ordinals.contains(ordinal)
+            guard isChosen || watched.contains(position) else { continue }
             decisions.append(
                 FaultDecision(
-                    rule: rule, position: position, call: call, method: method, ordinal: ordinal, strikes: strikes,
+                    rule: rule, position: position, call: call, method: method, ordinal: ordinal, isChosen: isChosen,
                     generator: SeededGenerator(seed: occasion)))
         }
         return decisions

@@ -29,6 +29,9 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
 
     package var description: String { ([fault.rawValue] + words).joined(separator: " ") }
 
+    /// Whether it has a rate between 0% and 100%.
+    var isRandom: Bool { ordinals.isEmpty && (1..<1 << Self.drawBits).contains(threshold) }
+
     /// What its draws depend on. The unit is left out, so that it changes nothing for a client without batches.
     var drawKey: String {
         ([fault.rawValue] + words.filter { !$0.lowercased().hasPrefix("per=") }).joined(separator: " ")

@@ -13,7 +13,7 @@ struct ChaosCommand: VerdictCommand {
             The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, CHAOS_DIR, and the \
             other variables of a network's .env. The exit code is the command's. It is \(notChecked) if the network could not \
             start, or if the command passes although it sent no request to the gateway or a fault never struck. A \
-            profile's fault counts only if it had an occasion, or if none struck.
+            profile's fault counts only if it had enough occasions, or if none struck.
             """)
 
     @OptionGroup var faults: ProviderFaultOptions
@@ -66,7 +66,7 @@ struct ChaosCommand: VerdictCommand {
             let result: ChaosRun.Outcome = try await runner.run(rules, seed: seed, showsOutput: true)
             count += result.disturbances.last?.number ?? 0
             (requestCount, struck) = (requestCount + result.requestCount, struck.union(result.struck))
-            expected.formUnion(result.occasioned)
+            expected.formUnion(result.due)
             guard result.code != 0 else { continue }
             report(result, seed: seed)
             if shrink {
@@ -84,7 +84,7 @@ struct ChaosCommand: VerdictCommand {
             ? ["no request reached the gateway: the command must use RPC_URL or WS_URL"]
             : unused.filter { expected.contains($0.description) }.map { "this fault never struck: \($0)" }
         let idle: [String] = unused.filter { !expected.contains($0.description) }.map(\.fault.rawValue)
-        let remark: String = idle.isEmpty ? "" : "; no occasion for " + idle.joined(separator: ", ")
+        let remark: String = idle.isEmpty ? "" : "; too few occasions for " + idle.joined(separator: ", ")
         tellUser("\(gaps.isEmpty ? "" : "the command ")passed with \(which), under \(count.counted("fault"))\(remark)")
         for gap in gaps { tellUser("not checked: \(gap)") }
         return gaps.isEmpty ? 0 : Self.notChecked

@@ -17,8 +17,8 @@ struct ChaosRun: Sendable {
         let requestCount: UInt64
         /// The rules that have had an effect.
         let struck: Set<String>
-        /// The rules that could have had one.
-        let occasioned: Set<String>
+        /// The rules that should have had one.
+        let due: Set<String>
     }
 
     private let command: [String]
@@ -71,7 +71,7 @@ struct ChaosRun: Sendable {
         let gateway = Gateway(settings, rules: rules, seed: seed) { line in
             if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
         }
-        await gateway.watchForOccasions(of: rules)
+        await gateway.watchForOccasions()
         let variables: [String: String] = try networkVariables()
         let code: Int32 = try await gateway.serving(for: path) { [command] url in
             var own: [String: String] = [
@@ -88,7 +88,7 @@ struct ChaosRun: Sendable {
         }
         return await Outcome(
             code: code, disturbances: gateway.disturbances, requestCount: gateway.requestCount, struck: gateway.struck,
-            occasioned: gateway.occasioned)
+            due: gateway.due)
     }
 
     private func networkVariables() throws -> [String: String] {

@@ -29,7 +29,8 @@ extension Gateway {
         if [.lag, .missingLogs, .logRange, .logCount].contains(where: decisions.concern)
             || LaggingView.asksForFinality(call)
         {
-            let current: LaggingView = try await self.view(for: call).behind(by: decisions[.lag]?.rule.amount ?? 0)
+            let actual: LaggingView = try await self.view(for: call)
+            let current: LaggingView = actual.behind(by: firstStriking(.lag, in: decisions)?.rule.amount ?? 0)
             if let (refusal, status) = rangeRefusal(of: call, in: current, by: decisions) {
                 return (call.response(.failure(refusal)), status, nil)
             }
@@ -55,7 +56,7 @@ extension Gateway {
     private func strikeLag(in decisions: [FaultDecision], of view: LaggingView, if hasEffect: (LaggingView) -> Bool)
         -> FaultDecision?
     {
-        let last: Int = decisions[.lag]?.position ?? .max
+        let last: Int = firstStriking(.lag, in: decisions)?.position ?? .max
         return strike(.lag, in: decisions.filter { $0.position <= last }) { hasEffect(view.behind(by: $0.amount)) }
     }
 
@@ -86,9 +87,10 @@ extension Gateway {
         if let view, decisions.concern(.lag), let height = try await height(of: result, of: call),
             let decision = strikeLag(in: decisions, of: view, if: { height > $0.head })
         {
-            record(decision, call, "answered as of block \(view.head)")
+            let lagging: LaggingView = view.behind(by: decision.rule.amount)
+            record(decision, call, "answered as of block \(lagging.head)")
             return call.traits.anchor == .searchPage
-                ? .success(view.trimming(page: result)) : LaggingView.hiding(result, of: call)
+                ? .success(lagging.trimming(page: result)) : LaggingView.hiding(result, of: call)
         }
         if call.traits.content == .blobs { return withholding(result, of: call, by: decisions).map { .failure($0) } }
         if let view, let items = result.array, let outcome = altered(logs: items, of: call, in: view, by: decisions) {

@@ -49,8 +49,8 @@ package actor Gateway {
     package private(set) var requestCount: UInt64 = 0
     /// The rules that have had an effect, as they are written.
     package internal(set) var struck: Set<String> = []
-    /// The rules of `watchForOccasions` that could have had an effect.
-    package private(set) var occasioned: Set<String> = []
+    /// Nil until the rules are replaced.
+    private var dueAtFirstChange: Set<String>?
     /// The latest ones, oldest first.
     package private(set) var disturbances: [GatewayDisturbance] = []
     let log: @Sendable (String) -> Void
@@ -166,6 +166,7 @@ package actor Gateway {
     var age: Duration { .now - scheduledAt }
 
     func replaceSchedule(by rules: [GatewayRule], seed: UInt64) {
+        if dueAtFirstChange == nil { dueAtFirstChange = schedule.due }
         (schedule, scheduledAt) = (FaultSchedule(rules, seed: seed), .now)
         blobRequests = FirstSightings()
         log("faults: " + (rules.isEmpty ? "none" : rules.map(\.description).joined(separator: "; ") + "; seed \(seed)"))
@@ -196,18 +197,25 @@ package actor Gateway {
         if !passThrough(request, completion: send) { Task.immediate { send(await self.respond(to: request)) } }
     }
 
-    /// Examines calls that these rules spare too, until each rule has had an occasion. That costs upstream requests.
-    package func watchForOccasions(of rules: [GatewayRule]) { schedule.watched = Set(rules.map(\.description)) }
+    /// Examines calls that the rules spare too, until each rule is due. That costs upstream requests.
+    package func watchForOccasions() { schedule.watchAllRules() }
 
-    /// The first decision for this fault that strikes and has an effect. Rules that could have had one are noted.
+    /// Those of its initial rules that have had enough occasions to strike, as they are written.
+    package var due: Set<String> { dueAtFirstChange ?? schedule.due }
+
+    /// The first decision for this fault that would strike.
+    func firstStriking(_ fault: GatewayFault, in decisions: [FaultDecision]) -> FaultDecision? {
+        decisions.first { $0.rule.fault == fault && schedule.strikes($0) }
+    }
+
+    /// The first decision for this fault that strikes and has an effect. Each that could have one counts as an occasion.
     func strike(
         _ fault: GatewayFault, in decisions: [FaultDecision], if hasEffect: (GatewayRule) -> Bool = { _ in true }
     )
         -> FaultDecision?
     {
         for decision in decisions where decision.rule.fault == fault && hasEffect(decision.rule) {
-            if let rule = schedule.watched.remove(decision.rule.description) { occasioned.insert(rule) }
-            if decision.strikes { return decision }
+            if schedule.takeOccasion(decision) { return decision }
         }
         return nil
     }
