@@ -44,6 +44,7 @@ extension Gateway {
         guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {
             return reply
         }
+        let source: Int = reply.source?.index ?? upstreams.client.latest
         var (responses, accepted): ([JSONValue], [JSONValue]) = (reply.responses, [])
         for (position, call) in request.calls.enumerated() {
             // Nodes keep the order of a batch, but other providers need not.
@@ -60,7 +61,9 @@ extension Gateway {
                 let isSigned: Bool = call.traits.submission == .signed
                 // A provider without this method cannot be replicated, and the transaction was accepted all the same.
                 let raw: JSONValue? =
-                    isSigned ? call[0] : try? await upstreams.call(RawRequest("eth_getRawTransactionByHash", result))
+                    isSigned
+                    ? call[0]
+                    : try? await upstreams.result(of: RawRequest("eth_getRawTransactionByHash", result), from: source)
                 if let raw, !raw.isNull { accepted.append(isSigned ? raw : await attachingSidecar(of: call, to: raw)) }
             } else if isRepeated, let hash = call.transactionHash, let error = responses[index]["error"],
                 ProviderError(json: error).cause != .execution, responses[index].error?.code != Self.receiptTimeoutCode,
@@ -71,7 +74,7 @@ extension Gateway {
                 reply.body = request.reply(responses).body
             }
         }
-        if !accepted.isEmpty { await upstreams.replicate(accepted) }
+        if !accepted.isEmpty { await upstreams.replicate(accepted, from: source) }
         return reply
     }
 

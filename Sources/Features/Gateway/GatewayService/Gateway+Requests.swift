@@ -97,12 +97,16 @@ extension Gateway {
                 if call.id != nil { responses.append(call.response(.failure(.responseTooLarge))) }
                 continue
             }
-            let (response, status, pause) = try await answer(
-                call, with: decisions.filter { $0.call == index }, in: request)
-            if call.id != nil || call.method.isEmpty { responses.append(response) }
-            if request.isBatch { bytesLeft -= response.encoded.count }
-            statuses.insert(status)
-            retryAfter = pause ?? retryAfter
+            let answered: (response: JSONValue, status: Int, retryAfter: Duration?)
+            do { answered = try await answer(call, with: decisions.filter { $0.call == index }, in: request) } catch {
+                // An error for the whole batch would hide the results of calls that have had their effect.
+                guard request.calls[..<index].contains(where: { $0.kind == .change }) else { throw error }
+                answered = (call.response(.failure(error)), 502, nil)
+            }
+            if call.id != nil || call.method.isEmpty { responses.append(answered.response) }
+            if request.isBatch { bytesLeft -= answered.response.encoded.count }
+            statuses.insert(answered.status)
+            retryAfter = answered.retryAfter ?? retryAfter
         }
         if responses.count > 1, var decision = strike(.reorderBatch, in: decisions) {
             let order: [Int] = decision.generator.shuffled(Array(responses.indices))

@@ -20,20 +20,15 @@ struct GatewayCall: Sendable {
     /// Set if the call stands for a request to the beacon API.
     let beacon: BeaconRequest?
 
-    /// An upstream may have methods that the catalog lacks. They are repeated unless they begin with one of these.
-    private static let unrepeatablePrefixes: [String] =
-        ["evm_", "anvil_", "hardhat_", "testnet_", "personal_"]
-        + ["eth", "klay", "kaia"].flatMap { ["\($0)_sendTransaction", "\($0)_sendUnsigned"] }
-
     init(_ json: JSONValue, beacon: BeaconRequest? = nil) {
         let method: String = json["method"]?.string ?? ""
         (self.json, self.method, self.beacon) = (json, method, beacon)
-        let known: MethodIdentity? = MethodCatalog[method]
-        name = known?.originalName ?? method
+        let identity: MethodIdentity = MethodCatalog.identity(of: method)
+        name = identity.originalName
         if case .blobs = beacon?.subject {
             traits = EthMethod.eth_getBlobSidecars.identity.traits
         } else {
-            traits = known?.traits ?? Self.assumedTraits(of: method)
+            traits = identity.traits
         }
     }
 
@@ -43,11 +38,6 @@ struct GatewayCall: Sendable {
             "jsonrpc": "2.0", "id": 1, "method": .string(request.method), "params": .array(request.parameters),
         ]
         self.init(json, beacon: nil)
-    }
-
-    /// These decide only retries. The token protects every unknown method.
-    private static func assumedTraits(of unknown: String) -> MethodTraits {
-        MethodTraits(unrepeatablePrefixes.contains(where: unknown.hasPrefix) ? .control : .read)
     }
 
     /// Nil for a notification, which gets no response.
@@ -61,11 +51,13 @@ struct GatewayCall: Sendable {
     /// Whether its result promises something that the next node must keep: a transaction, or a height.
     var mustSurviveFailover: Bool { sendsTransaction || showsHeight }
     var showsHeight: Bool { traits.showsHeight && self[0] != .string("pending") }
-    var isRepeatable: Bool {
-        guard name == NetworkMethod.council_relay.rawValue, let carried = self[1] else {
-            return traits.effect.isRepeatable
-        }
-        return (carried.array ?? [carried]).allSatisfy { GatewayCall($0).isRepeatable }
+    var isRepeatable: Bool { carried?.allSatisfy(\.isRepeatable) ?? traits.effect.isRepeatable }
+    var kind: RequestKind { carried?.map(\.kind).max() ?? RequestKind(of: method) }
+
+    /// The calls that `council_relay` passes on. Nil for other methods.
+    private var carried: [GatewayCall]? {
+        guard name == NetworkMethod.council_relay.rawValue, let request = self[1] else { return nil }
+        return (request.array ?? [request]).map { GatewayCall($0) }
     }
 
     /// Nil unless it sends a signed transaction.
@@ -113,7 +105,7 @@ struct GatewayRequest: Sendable {
     init(_ call: GatewayCall) { (body, calls, isBatch, caller) = (call.json.encoded, [call], false, nil) }
 
     var isOverWebSocket: Bool { caller?.canBeToldLater == true }
-    var kind: RequestKind { calls.map { RequestKind(of: $0.method) }.max() ?? .read }
+    var kind: RequestKind { calls.map(\.kind).max() ?? .read }
 
     func isAffected(by fault: GatewayFault, at index: Int) -> Bool {
         switch fault {

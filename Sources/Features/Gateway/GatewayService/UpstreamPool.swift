@@ -153,14 +153,14 @@ final class UpstreamPool {
         }
         let (calls, limits): ([GatewayCall], RPCLimits) = (request.calls, .init())
         guard (1...limits.batchMax).contains(calls.count), calls.allSatisfy(isPlainRead),
-            request.isBatch || calls[0].method == EthAPI.logs.name
+            request.isBatch || calls[0].name == EthAPI.logs.name
         else { return nil }
         var (responses, bytes, hasResult): ([JSONValue], Int, Bool) = ([], 0, false)
         while responses.count < calls.count {
             let rest: ArraySlice<GatewayCall> = calls.dropFirst(responses.count).prefix(
                 client.options.connection.batchMax)
             // A query for logs goes alone, because it may fill the response by itself.
-            let part: ArraySlice<GatewayCall> = rest.prefix(max(1, rest.prefix { $0.method != EthAPI.logs.name }.count))
+            let part: ArraySlice<GatewayCall> = rest.prefix(max(1, rest.prefix { $0.name != EthAPI.logs.name }.count))
             let raw: [RawRequest] = part.map { RawRequest($0.method, parameters: $0.parameters) }
             for (call, outcome) in zip(part, await client.ask(raw, retrying: Self.partRetries)) {
                 switch outcome {
@@ -273,10 +273,12 @@ final class UpstreamPool {
 
     /// Gives transactions to a second node, because the first could die before it has passed them on. Its verdict does
     /// not matter: it may have them already.
-    func replicate(_ transactions: [JSONValue]) async {
+    ///
+    /// - Parameter source: The node that has accepted them. If it was left meanwhile, the current one needs them most.
+    func replicate(_ transactions: [JSONValue], from source: Int) async {
         let calls: [RawRequest] = transactions.map { RawRequest(EthAPI.sendRawTransaction.name, $0) }
-        for index in upstreams.indices.reversed()
-        where index != current && choice.members[index].health != nil && choice.hasSameChain(index) {
+        for index in [choice.current] + upstreams.indices.reversed().filter({ $0 != choice.current })
+        where index != source && choice.members[index].health != nil && choice.hasSameChain(index) {
             let errors: [ProviderError] = await nodes[index].prober.sendInBatches(calls).compactMap(\.failure)
             if errors.allSatisfy({ $0.refusal != nil && $0.cause != .throttled }) { return }
             nodes.withChoice { $0.fail(index) }

@@ -162,7 +162,7 @@ final class ValidatedChain {
             let (block, seen): (Block, UInt64) = (try await requireHead(), changes.count)
             let holders: [Int] = agreement.holders.map { rangers[$0] }
             for index in candidates(preferring: holders) {
-                // The pool interrupts requests only at its current upstream, so any other has to show that it does not hang.
+                // An upstream that is not in use may be known to hang, so it has to respond first.
                 if index != upstreams.current || !holders.contains(index) {
                     guard await blockHash(at: block.height, of: index) == block.hash else { continue }
                 }

@@ -21,23 +21,28 @@ extension UpstreamClient {
     }
 
     /// Probes the nodes, and leaves the current one if it has failed, stalled or built on a proven bad block.
+    ///
+    /// Only this moves requests that are under way, so the failure of one request never interrupts another.
     package func check() async {
         guard hasSeveral else { return }
         let index: Int? = current
-        await probe(Array(upstreams.indices))
+        for failed in await probe(Array(upstreams.indices)) { moveRepeatableRequests(from: failed) }
         if let index, choice.isDistrusted(index) {
             return options.log("leaving \(upstreams[index].name): another node has stopped at a proven fault")
         }
         guard let index, index == current, let reason = nodes.withChoice({ $0.review(at: nodes.now) }) else { return }
         abandon(index, because: reason)
+        moveRepeatableRequests(from: index)
     }
 
+    /// They fail, and are repeated at the next node. Calls that may have an effect use `senders`, and can finish.
+    private func moveRepeatableRequests(from index: Int) { nodes[index].client.close() }
+
+    /// Sends new requests to another upstream.
     package func abandon(_ index: Int, because reason: String) {
         guard hasSeveral, index == current else { return }
         options.log("leaving \(upstreams[index].name): \(reason)")
         nodes.withChoice { $0.fail(index) }
-        // The requests that wait for it fail, and are repeated at the next node.
-        nodes[index].client.close()
     }
 
     /// Prefers other nodes for a while, if one is far enough. Returns whether requests go elsewhere now.
@@ -72,7 +77,10 @@ extension UpstreamClient {
     }
 
     /// One that throttles is left alone.
-    private func probe(_ indices: [Int]) async {
+    ///
+    /// - Returns: Those that have not responded.
+    @discardableResult
+    private func probe(_ indices: [Int]) async -> [Int] {
         let problems = await nodes.probe(indices.filter { choice.members[$0].restsUntil <= nodes.now })
         let sound: [Int] = indices.filter { choice.members[$0].health != nil && choice.hasSameChain($0) }
         state.withLock { $0.strangers.subtract(sound) }
@@ -80,6 +88,7 @@ extension UpstreamClient {
         where isOtherChain && state.withLock({ $0.strangers.insert(index).inserted }) {
             options.log("cannot use \(upstreams[index].name): \(problem)")
         }
+        return problems.map(\.index).filter { choice.members[$0].health == nil }
     }
 
     private func choose(

@@ -65,6 +65,11 @@ package struct UpstreamAttempt: Sendable {
 
     private var status: Int? { (try? outcome.get())?.status }
 
+    /// Whether no call has run. A provider may serve a part of a batch, and throttle the rest.
+    fileprivate var wasTurnedAway: Bool {
+        [401, 407, 429].contains(status) && responses.allSatisfy { $0["result"] == nil || $0["error"]?.isNull == false }
+    }
+
     /// Some providers throttle with HTTP status 200.
     package var isThrottled: Bool { errors.contains { $0.cause == .throttled } }
     package var hasInternalError: Bool {
@@ -86,7 +91,7 @@ package struct UpstreamAttempt: Sendable {
 
 // Requests of the gateway's clients, which may change the chain.
 extension UpstreamClient {
-    /// Makes the first attempt of `relay` without a task, on the client's event loop.
+    /// Makes the first attempt of `relay` for a repeatable request without a task, on the client's event loop.
     ///
     /// - Returns: False during a failover, and then nothing is sent.
     package func begin(_ body: Bytes, completion: @escaping (UpstreamAttempt) -> Void) -> Bool {
@@ -136,7 +141,8 @@ extension UpstreamClient {
         var (made, answered): (UpstreamAttempt?, UpstreamAttempt?) = (first, nil)
         var (isRepeated, problem): (Bool, String) = (false, "")
         try await failingOver(from: first?.index) { index in
-            let attempt: UpstreamAttempt = if let made = made.take() { made } else { await send(body, to: index) }
+            let attempt: UpstreamAttempt =
+                if let made = made.take() { made } else { await send(body, to: index, isRepeatable: isRepeatable) }
             guard !isFinal(attempt) else {
                 answered = attempt
                 return nil
@@ -147,7 +153,7 @@ extension UpstreamClient {
                 failure = .init(
                     reason: attempt.omission?.description ?? "HTTP status \(status)", isDown: 502...504 ~= status,
                     retryAfter: retryAfter)
-                (answered, mayHaveRun) = (attempt, ![401, 407, 429].contains(status))
+                (answered, mayHaveRun) = (attempt, !attempt.wasTurnedAway)
             case .failure(let error):
                 failure = .init(reason: error.description, isDown: true)
                 mayHaveRun = if case .unreachable = error { false } else { true }
@@ -194,9 +200,10 @@ extension UpstreamClient {
     }
 
     /// One attempt, without failover.
-    package func send(_ body: Bytes, to index: Int) async -> UpstreamAttempt {
+    package func send(_ body: Bytes, to index: Int, isRepeatable: Bool = true) async -> UpstreamAttempt {
+        let client: RPCClient = isRepeatable ? nodes[index].client : senders[index]
         let outcome: Result<RPCClient.Relayed, RPCClientError>
-        do { outcome = .success(try await nodes[index].client.relay(body)) } catch { outcome = .failure(error) }
+        do { outcome = .success(try await client.relay(body)) } catch { outcome = .failure(error) }
         return UpstreamAttempt(
             index: index, outcome: outcome, request: upstreams[index].address.isProvider ? body : nil)
     }

@@ -49,6 +49,8 @@ package final class UpstreamClient: Sendable {
 
     package let upstreams: [Upstream]
     package let nodes: NodeSelector
+    /// By upstream, for calls that must not be repeated. Only their timeout ends them, and no failover does.
+    let senders: [RPCClient]
     package let options: Options
     let state: Mutex<State> = Mutex(State())
 
@@ -68,6 +70,7 @@ package final class UpstreamClient: Sendable {
                 own.timeout, upstream.address.isSecure ? Self.hostedProbeTimeout : options.probeTimeout)
             return (RPCClient(upstream.address, own, on: loop), RPCClient(upstream.address, probing, on: loop))
         }
+        senders = clients.map { RPCClient($0.client.address, $0.client.options, on: loop) }
         let members: [NodeChoice.Member] = upstreams.map {
             .init(isPreferred: $0.isPreferred, isHosted: $0.address.isSecure)
         }
@@ -84,7 +87,10 @@ package final class UpstreamClient: Sendable {
 
     /// Fails the requests that are under way.
     package func close() {
-        for index in upstreams.indices { nodes[index].client.close() }
+        for index in upstreams.indices {
+            nodes[index].client.close()
+            senders[index].close()
+        }
     }
 
     /// Makes an attempt at one upstream after another, until one settles the request or none is left to try.
