@@ -69,6 +69,7 @@ final class SimulatedProvider: UpstreamTransport {
         /// It serves one request in each interval.
         var pace: (clock: ProviderClock, interval: Duration, next: Duration)?
         var omitsLogs = false
+        var omitsLastLog = false
         /// The code with which it refuses these methods.
         var refusals: [String: Int] = [:]
         /// Like Besu, it then returns no balance or code, but the nonce 0.
@@ -160,13 +161,17 @@ extension SimulatedProvider.Behavior {
         case "eth_getTransactionReceipt": return result(block("hash", first)?.receipt)
         case "eth_chainId": return result("0x1")
         case "eth_blockNumber": return result(blocks.last?.header["number"])
-        case "eth_getBlockByNumber": return result((first == "latest" ? blocks.last : block("number", first))?.header)
+        case "eth_getBlockByNumber":
+            guard let depth = ["latest": 0, "safe": 10, "finalized": 20][first.string] else {
+                return result(block("number", first)?.header)
+            }
+            return result(blocks.dropLast(depth).last?.header)
         case "eth_getBlockByHash": return result(block("hash", first)?.header)
         case "eth_call", "eth_sendRawTransaction":
             return ["id": call["id"] ?? .null, "error": execution?.error ?? .null]
-        case "eth_getLogs":
+        case "eth_getLogs", "klay_getLogs", "kaia_getLogs":
             if let hash = first["blockHash"] {
-                guard let logs = block("hash", hash)?.logs else {
+                guard let logs = block("hash", hash)?.logs.dropLast(omitsLastLog ? 1 : 0) else {
                     return error(-32000, for: call)
                 }
                 return result(

@@ -79,6 +79,41 @@ import Testing
         #expect(clock.elapsed < .milliseconds(300) * (calls.count / 10))
     }
 
+    @Test(arguments: ["eth_getLogs", "klay_getLogs", "kaia_getLogs"])
+    func `a range is split whatever its tags and the name of its method`(method: String) async throws {
+        let provider = SimulatedProvider(Self.chain)
+        provider.change { $0.rangeMax = 3 }
+        let client = try client([provider])
+        let ranges: [(JSONValue, ClosedRange<Int>)] = [
+            (["fromBlock": "earliest", "toBlock": "finalized"], 0...19), (["fromBlock": 2, "toBlock": "safe"], 2...29),
+            (["fromBlock": "finalized", "toBlock": "pending"], 19...39), (["fromBlock": "safe"], 29...39),
+            (["fromBlock": "0x5", "toBlock": .null], 5...39), (["toBlock": "latest"], 39...39),
+        ]
+        for (filter, heights) in ranges {
+            let found = await client.ask([RawRequest(method, filter)], retrying: Self.retries)[0]
+            #expect(try found.get() == .array(Self.chain[heights].flatMap(\.logs)), "\(filter)")
+        }
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func `logs that will be cached are confirmed by receipts`(isCutOff: Bool, hasBlockReceipts: Bool) async throws {
+        // This bloom cannot show that a log is missing.
+        let block = ProvidedBlock(after: Self.chain, serial: 99, logCount: 3, bloom: .empty)
+        let provider = SimulatedProvider(Self.chain + [block])
+        provider.change {
+            $0.omitsLastLog = isCutOff
+            $0.refusals = hasBlockReceipts ? [:] : ["eth_getBlockReceipts": -32601]
+        }
+        let client = try client([provider])
+        func logs() async throws -> UpstreamClient.BlockLogs {
+            try await client.logs(
+                ofBlock: block.hash, transactions: [block.hash], bloom: .empty, isKept: true, retrying: Self.retries)
+        }
+        #expect(try await logs() == (block.logs, true))
+        provider.change { $0.refusals = ["eth_getBlockReceipts": -32601, "eth_getTransactionReceipt": -32000] }
+        #expect(try await !logs().isConfirmed && clock.elapsed == .zero)
+    }
+
     @Test func `a query that needs too many requests gets the provider's refusal`() async throws {
         let provider = SimulatedProvider(Self.chain)
         provider.change { $0.rangeMax = 10 }

@@ -84,7 +84,7 @@ final class OriginClient: Sendable {
 
     func logs(ofBlock hash: Hash32, _ json: JSONValue) async throws(ProviderError) -> UpstreamClient.BlockLogs {
         try await client.logs(
-            ofBlock: hash, transactions: json.transactionHashes, bloom: json.bloom, retrying: policy())
+            ofBlock: hash, transactions: json.transactionHashes, bloom: json.bloom, isKept: true, retrying: policy())
     }
 
     /// Prepares to repeat a call whose answer was out of date, at the next URL. False if the retries are used up.

@@ -123,7 +123,6 @@ struct OriginLagCheck {
         switch filter.bounds {
         case (.height(let first), .height(let last)) where first <= last: heights = first...last
         case (.hash(let hash), _):
-            guard logs.isEmpty else { return .confirmed }
             guard let height = try height(of: .blockHash(hash)) else { return .unconfirmed }
             heights = height...height
         default: return .unconfirmed
@@ -133,20 +132,21 @@ struct OriginLagCheck {
         return try await verdict(onLogs: logs, matching: filter, in: heights, newest)
     }
 
-    /// Walks back from the newest blocks, and reads the logs of each that the answer does not mention.
+    /// Walks back from the newest blocks, and compares the logs of each with those in the answer.
     private func verdict(
         onLogs logs: [JSONValue], matching filter: LogFilter, in heights: ClosedRange<Height>, _ newest: [CheckedBlock]
     ) async throws(OriginUnavailable) -> Verdict {
         func height(of log: JSONValue) -> Height { log["blockNumber"]?.word?.asUInt64 ?? .max }
-        let (shown, fits): (Set<Height>, Bool) = (
-            Set(logs.map(height)), heights.upperBound - heights.lowerBound < Self.logBlocksMax
-        )
-        var (blocks, omitted): (ArraySlice<CheckedBlock>, [JSONValue]) = (newest[...], [])
+        let shown: [Height: [JSONValue]] = Dictionary(grouping: logs, by: height)
+        let fits: Bool = heights.upperBound - heights.lowerBound < Self.logBlocksMax
+        var blocks: ArraySlice<CheckedBlock> = newest[...]
+        // All matching logs of each block of which the answer lacks some.
+        var omitted: [JSONValue] = []
         var (busyCount, isSure, isComplete): (Int, Bool, Bool) = (0, true, false)
         walk: while let block = blocks.popFirst() {
             if !block.transactions.isEmpty || block.json.bloom != .empty {
                 busyCount += 1
-                switch shown.contains(block.height) ? .success(([], true)) : try await self.logs(of: block) {
+                switch try await self.logs(of: block) {
                 case .failure(let error):
                     if error.cause == .lagging { return .lacks("the logs of block \(block.height)") }
                     guard error.isAnswer || error.cause == .unknown else {
@@ -155,7 +155,8 @@ struct OriginLagCheck {
                     break walk
                 case .success(let (all, isConfirmed)):
                     let read: [Log?] = all.map { try? ChainLog(json: $0).log }
-                    omitted += zip(all, read).filter { $1.map(filter.matches) ?? false }.map(\.0)
+                    let matching: [JSONValue] = zip(all, read).filter { $1.map(filter.matches) ?? false }.map(\.0)
+                    if matching.count > shown[block.height]?.count ?? 0 { omitted += matching }
                     isSure = isSure && isConfirmed && read.allSatisfy { $0 != nil }
                 }
             }
@@ -169,8 +170,10 @@ struct OriginLagCheck {
         }
         guard let first = omitted.first else { return isComplete ? .confirmed : .unconfirmed }
         guard isComplete else { return .lacks("the logs of block \(height(of: first))") }
+        let replaced: Set<Height> = Set(omitted.map(height))
         // The sort is stable, so each block's logs keep their order.
-        return .completed((logs + omitted).sorted { height(of: $0) < height(of: $1) })
+        return .completed(
+            (logs.filter { !replaced.contains(height(of: $0)) } + omitted).sorted { height(of: $0) < height(of: $1) })
     }
 
     private func logs(of block: CheckedBlock) async throws(OriginUnavailable) -> Result<

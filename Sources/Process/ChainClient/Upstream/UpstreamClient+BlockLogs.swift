@@ -8,17 +8,19 @@ package import Providers
 // All logs of one block. Its receipts decide, and its bloom is only a hint: some chains have logs without bits, or bits
 // without logs.
 extension UpstreamClient {
-    /// Not confirmed if the logs look incomplete, and the server has no method for the receipts.
+    /// Not confirmed if the receipts were needed, and the server does not give them.
     package typealias BlockLogs = (logs: [JSONValue], isConfirmed: Bool)
 
     private static let blockLogAttemptsMax: Int = 2
     /// For a server without `eth_getBlockReceipts`.
     private static let singleReceiptsMax: Int = 10_000
 
-    /// - Throws: `.lagging` if a receipt is missing.
-    package func logs(ofBlock hash: Hash32, transactions: [Hash32], bloom: LogsBloom, retrying policy: RetryPolicy)
-        async throws(ProviderError) -> BlockLogs
-    {
+    /// - Parameter isKept: Whether the logs will be cached. Then the receipts must also confirm a list that looks complete.
+    /// - Throws: `.lagging` if the logs look incomplete, and a receipt is missing.
+    package func logs(
+        ofBlock hash: Hash32, transactions: [Hash32], bloom: LogsBloom, isKept: Bool = false,
+        retrying policy: RetryPolicy
+    ) async throws(ProviderError) -> BlockLogs {
         let request: RawRequest = .init(EthAPI.logs.name, ["blockHash": .string(hash.hex)] as JSONValue)
         var longest: [JSONValue]?
         var refusal: ProviderError = .init(.unknown, "the logs of block \(hash.hex) are invalid")
@@ -38,7 +40,13 @@ extension UpstreamClient {
                     covered == found && (!list.isEmpty || transactions.isEmpty)
                     && list.compactMap { $0["logIndex"]?.unsigned }.allSatisfy { $0 < list.count }
                 // A network's own node has all logs of each block that it knows.
-                if isComplete || !upstreams[latest].address.isProvider { return (list, true) }
+                if !upstreams[latest].address.isProvider || (isComplete && !isKept) { return (list, true) }
+                if isComplete {
+                    guard let lacksLogs = try await lacksLogs(list, of: transactions, inBlock: hash, policy) else {
+                        return (list, false)
+                    }
+                    if !lacksLogs { return (list, true) }
+                }
                 if list.count >= longest?.count ?? 0 { longest = list }
             }
         }
@@ -49,6 +57,28 @@ extension UpstreamClient {
         // Some chains have system logs, which are in no receipt.
         let logs: [JSONValue] = receipts.flatMap { $0["logs"]?.array ?? [] }
         return (longest.flatMap { $0.count > logs.count ? $0 : nil } ?? logs, true)
+    }
+
+    /// Whether a receipt has more logs than the list. A bloom misses a log that has the address and topics of others.
+    ///
+    /// - Returns: Nil if the server does not give the receipts.
+    private func lacksLogs(_ list: [JSONValue], of transactions: [Hash32], inBlock hash: Hash32, _ policy: RetryPolicy)
+        async throws(ProviderError) -> Bool?
+    {
+        // Without a gap in the indices, only the end can be missing. That saves requests for single receipts.
+        let hasNoGap: Bool = list.enumerated().allSatisfy { $1["logIndex"]?.unsigned == UInt64($0) }
+        let last: Int? = list.last?["transactionHash"]?.hash32.flatMap(transactions.firstIndex)
+        let doubtful: [Hash32] = Array(transactions.dropFirst(hasNoGap ? last ?? 0 : 0))
+        guard !doubtful.isEmpty else { return false }
+        let listed: [Hash32?: [JSONValue]] = Dictionary(grouping: list) { $0["transactionHash"]?.hash32 }
+        do {
+            return try await receipts(of: doubtful, inBlock: hash, policy.except(.unknown, .lagging))?.contains {
+                $0["logs"]?.array?.count ?? 0 > listed[$0["transactionHash"]?.hash32]?.count ?? 0
+            }
+        } catch {
+            guard error.cause == .lagging || error.mayBeLimit || error.isAnswer else { throw error }
+            return nil
+        }
     }
 
     /// Nil if the server has no method for them.

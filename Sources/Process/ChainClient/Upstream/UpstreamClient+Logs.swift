@@ -3,20 +3,38 @@ import NodeAPI
 import Primitives
 import Providers
 
-/// An `eth_getLogs` for a range of blocks.
+/// An `eth_getLogs` for a range of blocks, under any of its names.
 struct LogRangeCall {
+    enum Bound: Equatable {
+        case height(Height)
+        case latest
+        /// `safe` or `finalized`.
+        case tag(JSONValue)
+
+        init?(_ block: JSONValue?) {
+            switch block ?? .null {
+            case .null, "latest", "pending": self = .latest
+            case "earliest": self = .height(0)
+            case let tag where tag == "safe" || tag == "finalized": self = .tag(tag)
+            case let number:
+                guard let height = number.hexNumber else { return nil }
+                self = .height(height)
+            }
+        }
+    }
+
     let whole: RawRequest
-    let first: Height
-    /// Nil for the latest block.
-    let last: Height?
+    let first: Bound
+    let last: Bound
 
     init?(_ call: RawRequest) {
-        guard call.method == EthAPI.logs.name, call.parameters.count == 1, let from = call.parameters[0]["fromBlock"],
-            let first = from == "earliest" ? 0 : from.hexNumber
+        guard call.parameters.count == 1, MethodCatalog[call.method]?.originalName == EthAPI.logs.name,
+            case let filter = call.parameters[0], filter.object != nil, filter["blockHash"]?.isNull ?? true,
+            let first = Bound(filter["fromBlock"]), let last = Bound(filter["toBlock"])
         else { return nil }
-        let end: JSONValue = call.parameters[0]["toBlock"] ?? "latest"
-        guard end == "latest" || end.hexNumber != nil else { return nil }
-        (whole, self.first, last) = (call, first, end.hexNumber)
+        whole = call
+        self.first = first
+        self.last = last
     }
 
     func part(from start: Height, count: UInt64) -> RawRequest {
@@ -34,29 +52,39 @@ extension UpstreamClient {
 
     func logs(of query: LogRangeCall, _ policy: RetryPolicy) async -> Outcome {
         do throws(ProviderError) {
-            let last: Height? =
-                if let last = query.last { last } else {
-                    try await repeating([EthAPI.blockNumber().raw], policy)[0].get().hexNumber
-                }
-            guard let last, query.first <= last, last < .max else {
+            let first: Height? = try await height(of: query.first, policy)
+            let last: Height? = query.last == query.first ? first : try await height(of: query.last, policy)
+            guard let first, let last, first <= last, last < .max else {
                 return .success(.array(try await logs(query.whole, policy)))
             }
-            return .success(.array(try await logs(of: query, before: last + 1, policy)))
+            return .success(.array(try await logs(of: query, from: first, before: last + 1, policy)))
         } catch {
             return .failure(error)
         }
     }
 
-    private func logs(of query: LogRangeCall, before end: Height, _ policy: RetryPolicy) async throws(ProviderError)
+    /// Nil if the provider names no such block.
+    private func height(of bound: LogRangeCall.Bound, _ policy: RetryPolicy) async throws(ProviderError) -> Height? {
+        switch bound {
+        case .height(let height): return height
+        case .latest: return try await repeating([EthAPI.blockNumber().raw], policy)[0].get().hexNumber
+        case .tag(let tag):
+            let request: RawRequest = .init(EthAPI.blockByNumber.name, tag, false)
+            return try await repeating([request], policy)[0].get()["number"]?.hexNumber
+        }
+    }
+
+    private func logs(of query: LogRangeCall, from first: Height, before end: Height, _ policy: RetryPolicy)
+        async throws(ProviderError)
         -> [JSONValue]
     {
-        var (found, bytes, next): ([JSONValue], Int, Height) = ([], 0, query.first)
+        var (found, bytes, next): ([JSONValue], Int, Height) = ([], 0, first)
         // The limit may be one of results, which depends on the filter, so it is not kept for other queries.
         var (limit, refusal): (LearnedLimit, ProviderError?) = (.init(), nil)
         for number in 0... as PartialRangeFrom<UInt64> {
             let isHopeless: Bool =
                 number == Self.logProgressMin.requests
-                && next - query.first < (end - query.first) / Self.logProgressMin.parts
+                && next - first < (end - first) / Self.logProgressMin.parts
             if let refusal, isHopeless || number == Self.logRequestsMax || bytes > Self.logBytesMax { throw refusal }
             // One block is retried, and shows whether the error depends on the range at all.
             let count: UInt64 = refusal != nil && limit.accepted == 0 ? 1 : min(end - next, limit.size)
