@@ -1,4 +1,5 @@
 import Chain
+import Configuration
 import Coordination
 import Crypto
 import EthRPC
@@ -21,6 +22,8 @@ struct NetworkRollbacks: RollbackService {
     let readers: StoreReaderPool
     /// The key that the network's nodes trust.
     let key: NodeKey
+    /// A child chain must be able to revert with its parent, so it keeps its council if the earlier one was deleted.
+    var isOfChild: Bool = false
 
     private var host: Host { coordinator.host }
 
@@ -34,9 +37,10 @@ struct NetworkRollbacks: RollbackService {
 
     func holdState(at height: Height) async { await host.holdStateForSnapshot(at: height) }
 
-    func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
-        -> RollbackReceipt?
-    {
+    func rollBack(
+        _ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?,
+        after prepare: @escaping @Sendable () async throws(RPCError) -> Void
+    ) async throws(RPCError) -> RollbackReceipt? {
         try await requireTrustedKey()
         // The signers are about to discard their state.
         await coordinator.forgeries.finish()
@@ -45,7 +49,11 @@ struct NetworkRollbacks: RollbackService {
         { isRecovery in
             var planned: RollbackPlan?
             do throws(RPCError) {
-                if let request = try await choose() { planned = try await plan(request, isRecovery: isRecovery) }
+                if let request = try await choose() {
+                    let accepted: RollbackPlan = try await plan(request, isRecovery: isRecovery)
+                    try await prepare()
+                    planned = accepted
+                }
                 chosen.withLock { $0 = .success(planned?.decision.recovery) }
             } catch { chosen.withLock { $0 = .failure(error) } }
             return planned.map { .planned($0) } ?? .objected("there is no plan")
@@ -130,7 +138,8 @@ struct NetworkRollbacks: RollbackService {
         let staying: [CouncilMember] = council.members.filter {
             !request.without.contains($0.address) && existing?.contains($0.address) != false
         }
-        guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
+        let present: Council? = isOfChild ? await host.moment { $0.council(at: $0.tail.height + 1) }.answer : nil
+        guard let next = (try? Council(staying, committeeSize: council.committeeSize)) ?? present else {
             throw .server("the council would be empty: use `recover --keep-validators` to keep all validators")
         }
         let record: RecoveryRecord = eras.next(
@@ -181,5 +190,17 @@ struct NetworkRollbacks: RollbackService {
             if isHalted { return }
         }
         host.log.notice("the network recovered automatically from block \(lastGood)")
+    }
+}
+
+extension NetworkRollbacks {
+    /// Nil unless the parent's registry accepts this node's recovery records. A shard rolls back by its root's registry.
+    init?(
+        ofChild settings: NodeConfiguration, _ rules: ChainRules, _ coordinator: Coordinator, _ readers: StoreReaderPool
+    ) {
+        guard settings.allowFaultInjection, settings.parentNode != nil, rules.shard == nil, let key = settings.decider,
+            key.publicKey == rules.tree?.recoveryKey
+        else { return nil }
+        self.init(coordinator: coordinator, readers: readers, key: key, isOfChild: true)
     }
 }

@@ -311,6 +311,7 @@ package struct RunningNode: Sendable {
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks) + [coordinator.miningChecks]
         configuration.featureHealthChecks.append { [host] _ in await host.stakingChecks(of: settings) }
         configuration.eras = Self.rollbacks(settings, coordinator, readers)
+        configuration.cheatCodes.childRollbacks = NetworkRollbacks(ofChild: settings, chain.rules, coordinator, readers)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.key(of: $0, among: DevelopmentWallet.rewardAccounts) }

@@ -22,7 +22,7 @@ extension Feature {
                 try FileManager.default.copyItem(atPath: "\(folder.path)/\(name)", toPath: "\(snapshot)/\(name)")
             }
         }
-        let files: [ListedEntry] = ListedEntry.files("load-notes", "instance-id")
+        let files: [ListedEntry] = ListedEntry.files("load-notes", "instance-id", ChildSnapshots.fileName)
         feature.files = .init(network: files, data: files)
         return feature
     }

@@ -38,6 +38,7 @@ private func methods(
         network: context.network, forks: forks)
     let timeline: ChainTimeline = .init(loading)
     var table: [RPCMethod] = context.eras.map { snapshotCheatCodes(timeline, $0, chain.cheatCodes.overrides) } ?? []
+    if let eras = context.eras ?? chain.cheatCodes.childRollbacks { table += treeSnapshotMethods(timeline, eras) }
     guard node.chain.rules.isForDevelopment, node.settings.servesCheatCodes else { return table }
     table +=
         basicCheatCodes(chain) + metadataCheatCodes(context, timeline.session, instance: timeline.instance.id) + [

@@ -22,6 +22,8 @@ public struct CheatCodeSettings: Sendable {
 
     /// Nil for a node without peers.
     package var barrier: (any BarrierService)?
+    /// Lets a child chain revert with its parent. Clients must not roll it back alone, so `RPCContext.eras` is nil there.
+    package var childRollbacks: (any RollbackService)?
     /// Nil if this node keeps the impersonated accounts for itself.
     package var impersonation: (any ImpersonationStore)?
     /// The configured gas price of a chain before London, in peb.

@@ -13,9 +13,21 @@ package protocol RollbackService: Sendable {
 
     /// Returns once a quorum and every reachable participant have rolled back.
     ///
-    /// - Parameter plan: Runs when this node has the network's head. If it returns nil, so does this, and nothing changes.
-    func rollBack(_ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
-        -> RollbackReceipt?
+    /// - Parameters:
+    ///   - plan: Runs when this node has the network's head. If it returns nil, so does this, and nothing changes.
+    ///   - prepare: Runs once no feature has objected. If it throws, this chain does not roll back.
+    func rollBack(
+        _ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?,
+        after prepare: @escaping @Sendable () async throws(RPCError) -> Void
+    ) async throws(RPCError) -> RollbackReceipt?
+}
+
+extension RollbackService {
+    package func rollBack(_ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?)
+        async throws(RPCError) -> RollbackReceipt?
+    {
+        try await rollBack(plan, after: {})
+    }
 }
 
 /// What cheat codes wait for.

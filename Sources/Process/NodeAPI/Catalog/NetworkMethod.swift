@@ -32,6 +32,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case testnet_injectionRecords, testnet_injectionStatus, testnet_injections, testnet_listFaults, testnet_network
     case testnet_proposeBlock, testnet_repeatCheatCodes, testnet_setClockSkew, testnet_setLinks, testnet_timings
     case testnet_snapshotContent, testnet_storeLinks, testnet_suspendForReplacement, testnet_wait, testnet_waitForEvent
+    case testnet_savepoint, testnet_treeRevert, testnet_treeSnapshot
 
     package var declaredTraits: MethodTraits {
         switch self {
@@ -66,6 +67,7 @@ package enum NetworkMethod: String, CatalogMethod {
             .testnet_repeatCheatCodes, .testnet_setClockSkew, .testnet_setLinks, .testnet_storeLinks,
             .testnet_suspendForReplacement:
             .init(.control)
+        case .testnet_savepoint, .testnet_treeRevert, .testnet_treeSnapshot: .init(.control)
         case .testnet_command, .testnet_proposeBlock: .init(.control, flags: [.notRelayed])
         // Features.
         case .channel_nodes, .economy_contributions, .economy_status, .fork_status, .gateway_log, .gateway_position,

@@ -9,6 +9,25 @@ package enum RollbackAPI {
     package static let revert: MethodDeclaration<UInt256, Bool> = revert(named: CheatCodeMethod.evm_revert)
     package static let anvilRevert: MethodDeclaration<UInt256, Bool> = revert(named: revert.inNamespace("anvil"))
 
+    package static let savepoint: MethodDeclaration<Void, String> = .init(
+        NetworkMethod.testnet_savepoint,
+        "Saves the state of all chains and their run-time settings, for `firetower restore-savepoint`.",
+        result: "savepoint id", .string)
+
+    package static let treeSnapshot: MethodDeclaration<Void, UInt256> = .init(
+        NetworkMethod.testnet_treeSnapshot,
+        "Takes a snapshot of this chain and its descendants. Savepoints and the parent's nodes call it.",
+        result: "snapshot id", .quantity)
+
+    package static let treeRevert: MethodDeclaration<(UInt256, Bool?), Bool> = .init(
+        NetworkMethod.testnet_treeRevert,
+        "Reverts to such a snapshot, including the mining mode. With check, only reports whether it can.",
+        .required("snapshot", snapshotID), .optional("check", .flagArgument), result: "true or false", .bool)
+
+    private static var snapshotID: JSONFormat<UInt256> {
+        JSONFormat(.wideQuantity, read: looseWideQuantity) { .string($0.quantity) }
+    }
+
     package static let snapshotContent: MethodDeclaration<UInt64, Bytes?> = .init(
         NetworkMethod.testnet_snapshotContent,
         "Returns the RLP of what was pending at a snapshot that this node has taken. Nodes call it on each other.",
@@ -38,8 +57,7 @@ package enum RollbackAPI {
             name,
             "Rolls the whole network back to a snapshot, with the cheat codes and transactions that were pending then. "
                 + "A snapshot can be reused. Returns false if its block is no longer in the chain.",
-            .required("snapshot", JSONFormat(.wideQuantity, read: looseWideQuantity) { .string($0.quantity) }),
-            result: "true or false", .bool)
+            .required("snapshot", snapshotID), result: "true or false", .bool)
     }
 }
 

@@ -20,7 +20,7 @@ func snapshotCheatCodes(_ timeline: ChainTimeline, _ eras: any RollbackService, 
             method.description,
             .asking { arguments, writer throws(RPCError) in
                 let id: UInt256 = try arguments.parameters(of: method)
-                writer.bool(try await timeline.revert(to: id, inDialect: arguments.usesDialect, by: eras))
+                writer.bool(try await timeline.revert(to: id, as: arguments.usesDialect ? .tool : .ownClient, by: eras))
             })
     }
     guard let overrides else { return table }
@@ -28,4 +28,17 @@ func snapshotCheatCodes(_ timeline: ChainTimeline, _ eras: any RollbackService, 
         try await overrides.savedWork(key, askingOthers: false).orRPCError()?.rlp
     }
     return table + [content]
+}
+
+/// The methods that savepoints call on a root chain, and that a chain's nodes call on its children.
+func treeSnapshotMethods(_ timeline: ChainTimeline, _ eras: any RollbackService) -> [RPCMethod] {
+    [
+        .asking(RollbackAPI.treeSnapshot) { _ throws(RPCError) in
+            try await timeline.snapshot(inDialect: false, by: eras)
+        },
+        .asking(RollbackAPI.treeRevert) { id, isOnlyChecking throws(RPCError) in
+            if isOnlyChecking == true { return try await timeline.canRevert(to: id, by: eras) }
+            return try await timeline.revert(to: id, as: .tree, by: eras)
+        },
+    ]
 }

@@ -65,7 +65,7 @@ extension DevelopmentChain {
     }
 
     /// Milliseconds by which the chain's clock is ahead of the nodes' clocks.
-    private func clockOffset() async throws(RPCError) -> Int64 {
+    func clockOffset() async throws(RPCError) -> Int64 {
         if let service = cheatCodes.overrides { return await service.clock().offset }
         return Int64(clamping: try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
     }

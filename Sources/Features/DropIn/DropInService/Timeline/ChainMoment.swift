@@ -72,29 +72,46 @@ extension DevelopmentChain {
         throw .internalError("no snapshot id is free")
     }
 
-    /// Returns false if the chain no longer has the snapshot's block, or no node its pending work.
-    func revert(to snapshot: ChainMoment, by eras: any RollbackService) async throws(RPCError) -> Bool {
-        var work: PendingWork?
-        if let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 {
-            work = try await service.savedWork(snapshot.key, askingOthers: true).orRPCError()
-            guard work != nil else { return false }
-        }
-        let result = try await eras.rollBack { [work] () throws(RPCError) in
-            guard let block = try self.hash(at: snapshot.height),
-                work.map({ $0.block == block })
-                    ?? (ChainMoment(height: snapshot.height, hash: block, serial: 0).key == snapshot.key)
-            else { return nil }
-            var request: RollbackRequest = RollbackRequest(
-                height: snapshot.height, block: block, keepsTransactions: false)
-            request.restoring = work?.changes ?? []
-            if self.cheatCodes.tool.revertKeepsMiningMode, self.cheatCodes.overrides != nil {
-                try self.keepMiningMode(in: &request)
-            }
-            return request
-        }
+    /// Whether the chain still has the snapshot's block, and some node its pending work.
+    func has(_ snapshot: ChainMoment) async throws(RPCError) -> Bool {
+        guard let work = try await work(of: snapshot) else { return false }
+        return try block(of: snapshot, with: work) != nil
+    }
+
+    /// Returns false unless the chain `has` the snapshot.
+    ///
+    /// - Parameter prepare: Runs just before the rollback.
+    func revert(
+        to snapshot: ChainMoment, keepingMiningMode: Bool, by eras: any RollbackService,
+        after prepare: @escaping @Sendable () async throws(RPCError) -> Void
+    ) async throws(RPCError) -> Bool {
+        guard let work = try await work(of: snapshot) else { return false }
+        let result: RollbackReceipt? = try await eras.rollBack(
+            { () throws(RPCError) in
+                guard let block = try self.block(of: snapshot, with: work) else { return nil }
+                var request: RollbackRequest = RollbackRequest(
+                    height: snapshot.height, block: block, keepsTransactions: false)
+                request.restoring = work?.changes ?? []
+                if keepingMiningMode, self.cheatCodes.overrides != nil { try self.keepMiningMode(in: &request) }
+                return request
+            }, after: prepare)
         guard result != nil else { return false }
         if let work { try await restoreTransactions(of: work) }
         return true
+    }
+
+    /// The outer nil means that no node has it, and the inner one that nothing was pending.
+    private func work(of snapshot: ChainMoment) async throws(RPCError) -> PendingWork?? {
+        guard let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 else { return .some(nil) }
+        guard let work = try await service.savedWork(snapshot.key, askingOthers: true).orRPCError() else { return nil }
+        return work
+    }
+
+    /// Nil if the chain no longer has it.
+    private func block(of snapshot: ChainMoment, with work: PendingWork?) throws(RPCError) -> Hash32? {
+        guard let block = try hash(at: snapshot.height) else { return nil }
+        if let work { return work.block == block ? block : nil }
+        return ChainMoment(height: snapshot.height, hash: block, serial: 0).key == snapshot.key ? block : nil
     }
 
     private func keepMiningMode(in request: inout RollbackRequest) throws(RPCError) {

@@ -26,6 +26,16 @@ package protocol ForkResetting: Sendable {
 
 /// Snapshot, revert, reset and load. Each is a rollback or a cheat code if it can be, and otherwise replaces the genesis.
 final class ChainTimeline: Sendable {
+    /// Who asks for a revert.
+    enum Caller: Sendable {
+        /// It gets the ids and the mining mode of the tool that the network behaves like.
+        case tool
+        /// The same with the reusable ids.
+        case ownClient
+        /// A savepoint or the parent chain: reusable ids, and the snapshot's mining mode.
+        case tree
+    }
+
     let loading: StateLoading
     let session: DevelopmentSession = .init()
     let instance: ChainInstance
@@ -40,6 +50,7 @@ final class ChainTimeline: Sendable {
     private var context: DevelopmentChain { loading.context }
     private var replacer: ChainReplacer { loading.replacer }
     private var node: NodeContext { replacer.node }
+    private var children: ChildSnapshots { ChildSnapshots(of: node) }
 
     init(_ loading: StateLoading) {
         let node: NodeContext = loading.replacer.node
@@ -57,8 +68,8 @@ final class ChainTimeline: Sendable {
         let moment: ChainMoment = try await context.takeSnapshot(serial: serial.add(1, ordering: .relaxed).newValue)
         await eras.holdState(at: moment.height)
         try await reportingErrors { try earlier?.addSnapshot(moment.id) }
-        let shown: UInt256 =
-            if inDialect, let numbers { try numbers.add(moment.id) } else { ChainMoment.togglingMask(of: moment.id) }
+        let id: UInt256 = try await children.take(after: moment.id)
+        let shown: UInt256 = if inDialect, let numbers { try numbers.add(id) } else { ChainMoment.togglingMask(of: id) }
         if let block = try context.hash(at: moment.height) {
             session.addSnapshot(shown, height: moment.height, block: block)
         }
@@ -66,12 +77,23 @@ final class ChainTimeline: Sendable {
     }
 
     /// Returns false if the snapshot is unknown or no longer valid. A revert that has failed can be tried again.
-    func revert(to shown: UInt256, inDialect: Bool, by eras: any RollbackService) async throws(RPCError) -> Bool {
-        let numbers: NumberedSnapshots? = inDialect ? numbers : nil
+    func revert(to shown: UInt256, as caller: Caller, by eras: any RollbackService) async throws(RPCError) -> Bool {
+        let numbers: NumberedSnapshots? = caller == .tool ? numbers : nil
         let id: UInt256? = if let numbers { try numbers.id(of: shown) } else { ChainMoment.togglingMask(of: shown) }
-        guard let id, try await reportingErrors({ try await restore(id, by: eras) }) else { return false }
+        guard let id, try await reportingErrors({ try await restore(id, as: caller, by: eras) }) else { return false }
         try numbers?.remove(from: shown)
         session.reverted(to: shown)
+        return true
+    }
+
+    /// Throws if too few nodes of this chain or of a descendant can be reached.
+    func canRevert(to shown: UInt256, by eras: any RollbackService) async throws(RPCError) -> Bool {
+        let id: UInt256 = ChainMoment.togglingMask(of: shown)
+        try await eras.prepareSnapshot()
+        guard let moment = ChainMoment(id: ChildSnapshots.ownPart(of: id)), try await context.has(moment) else {
+            return false
+        }
+        _ = try await children.checkedReverts(to: id)
         return true
     }
 
@@ -88,14 +110,21 @@ final class ChainTimeline: Sendable {
 
     func load(_ dump: AnvilDump) async throws(RPCError) { try await reportingErrors { try await loading.load(dump) } }
 
-    private func restore(_ id: UInt256, by eras: any RollbackService) async throws -> Bool {
-        if let chain = try earlier?.chain(withSnapshot: id) {
+    private func restore(_ id: UInt256, as caller: Caller, by eras: any RollbackService) async throws -> Bool {
+        let own: UInt256 = ChildSnapshots.ownPart(of: id)
+        if let chain = try earlier?.chain(withSnapshot: own) {
             try await replacer.return(to: chain)
-            return try await replacer.call(RollbackAPI.revert(ChainMoment.togglingMask(of: id)))
+            let shown: UInt256 = ChainMoment.togglingMask(of: id)
+            return try await replacer.call(
+                caller == .tree ? RollbackAPI.treeRevert(shown, nil) : RollbackAPI.revert(shown))
         }
-        guard let moment = ChainMoment(id: id), try await context.revert(to: moment, by: eras) else { return false }
-        try earlier?.reverted(to: id)
-        return true
+        guard let moment = ChainMoment(id: own) else { return false }
+        let keepsMode: Bool = caller != .tree && context.cheatCodes.tool.revertKeepsMiningMode
+        let isReverted: Bool = try await children.revert(to: id, with: context, by: eras) { prepare throws(RPCError) in
+            try await context.revert(to: moment, keepingMiningMode: keepsMode, by: eras, after: prepare)
+        }
+        if isReverted { try earlier?.reverted(to: own) }
+        return isReverted
     }
 
     private func rollBackToFirstBlock(by eras: any RollbackService) async throws {
