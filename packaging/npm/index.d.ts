@@ -95,6 +95,8 @@ export interface Network {
    * reachable node is still behind after `timeout` milliseconds (default: 60000).
    */
   wait(options?: { timeout?: number }): Promise<{ name: string; reason: string }[]>;
+  /** Runs `body`, and then restores all chains, processes, links and other run-time settings, also if it throws. */
+  isolated<Result>(body: () => Result | Promise<Result>): Promise<Result>;
   /** Calls a JSON-RPC method, by default on the first node. A bigint is sent as a hex quantity. */
   rpc<Result = unknown>(method: string, params?: readonly unknown[], options?: { node?: string }): Promise<Result>;
   /** Runs a `firetower` command on this network, such as `run("recover")`, and returns its standard output. */

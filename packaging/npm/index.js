@@ -234,6 +234,14 @@ function connect(anvil, anvilWords) {
     async wait({ timeout = DEFAULT_TIMEOUT } = {}) {
       return JSON.parse(await run("wait", "--json", "--timeout", `${checkTimeout("timeout", timeout)}ms`)).absent;
     },
+    async isolated(body) {
+      const savepoint = await call(facts.url, "testnet_savepoint", []);
+      try {
+        return await body();
+      } finally {
+        await run("restore-savepoint", savepoint);
+      }
+    },
     async inject(fault, { timeout = DEFAULT_TIMEOUT, ...options } = {}) {
       const wait = `${checkTimeout("timeout", timeout)}ms`;
       const text = await run("inject", fault, "--json", "--wait", wait, ...flags(options)).catch((error) => {

@@ -19,17 +19,20 @@ final class HostNeighbours: LaunchedNetwork {
     private let hosted: HostedCommands
     private let commands: CommandRun?
     private let verdicts: VerdictService
+    private let savepointMethods: [RPCMethod]
 
     init(_ own: OwnNetwork, _ settings: NodeConfiguration) {
         (self.own, service, dataDirectory) = (own, RosterService(own, settings), settings.dataDirectory)
         (hosted, verdicts) = (HostedCommands(own), VerdictService(own))
         commands = own.members.local.map { CommandRun($0, askedOf: own.name) }
+        savepointMethods =
+            settings.allowFaultInjection && settings.parentNode == nil ? [Savepoints.method(of: own)] : []
     }
 
     private var network: any NetworkView { own.members }
     private var name: String { own.name }
 
-    var methods: [RPCMethod] { service.methods + [verdicts.method] }
+    var methods: [RPCMethod] { service.methods + [verdicts.method] + savepointMethods }
     var directory: String? { own.folder?.path }
     var serviceDirectory: String { own.serviceFolder.path }
     var roster: [RosterEntry] { network.entries(of: Links(network).nodes(seenBy: name)) }

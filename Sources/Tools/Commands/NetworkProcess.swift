@@ -49,7 +49,13 @@ extension LocalNetwork {
         return service
     }
 
-    private func networkProcess(_ node: NodeRecord) -> NetworkProcess {
+    /// Continues a paused process, and returns once it has caught up.
+    func resume(_ target: NetworkProcess) async throws(TestnetError) {
+        if let node = target.node { try await resume(node) } else { try await target.process.setPaused(false) }
+        try await barrier(through: target.node, includingServices: target.node == nil)
+    }
+
+    func networkProcess(_ node: NodeRecord) -> NetworkProcess {
         var result: NetworkProcess = NetworkProcess(process(node), url: node.url) { executable in
             if try await start(node, executable: executable, report: { say($0) }) { try await barrier(through: node) }
         }

@@ -201,14 +201,7 @@ struct ResumeCommand: ResultCommand {
         let progress: Task<Void, Never> = network.showSyncProgress()
         defer { progress.cancel() }
         let wasPaused = node.process.state == .paused
-        try await interruptible { () throws(TestnetError) in
-            if let record = node.node {
-                try await network.resume(record)
-            } else {
-                try await node.process.setPaused(false)
-            }
-            try await network.barrier(through: node.node, includingServices: node.node == nil)
-        }
+        try await interruptible { () throws(TestnetError) in try await network.resume(node) }
         say("\(node.name) \(wasPaused ? "resumed" : "was not paused")")
         return node.json
     }

@@ -12,7 +12,8 @@ enum TestnetCommand {
             UpCommand.self, StatusCommand.self, WaitCommand.self, WatchCommand.self, LogsCommand.self,
             TraceCommand.self,
             LoadCommand.self, FundCommand.self, MineCommand.self,
-            VoteCommand.self, DownCommand.self, RollbackCommand.self, SnapshotCommand.self, ResetCommand.self,
+            VoteCommand.self, DownCommand.self, RollbackCommand.self, SnapshotCommand.self,
+            RestoreSavepointCommand.self, ResetCommand.self,
             PrepareCommand.self,
         ] + Feature.commands(in: "Network")
     static let forNodes: [any ParsableCommand.Type] =

@@ -108,9 +108,12 @@ public struct Links: Sendable {
     }
 
     /// Makes every link what it was.
-    public func heal() async throws(TestnetError) {
+    public func heal() async throws(TestnetError) { try await replaceFaults(with: LinkTable()) }
+
+    /// Also stops the twins.
+    package func replaceFaults(with faults: LinkTable) async throws(TestnetError) {
         try await removeTwins()
-        try await change { $0.heal() }
+        try await change { $0 = faults }
     }
 
     /// What was last ordered. A file that cannot be read is reported by the next command.

@@ -223,34 +223,12 @@ class Network:
 
     @contextlib.contextmanager
     def isolated(self) -> Iterator[Network]:
-        """Takes a snapshot. On exit, restarts stopped and paused processes, heals the links, and reverts to the snapshot.
-
-        That also removes twins and forks, and restores the council.
-        """
-        snapshot = self.rpc("evm_snapshot")
+        """Creates a savepoint. On exit, all chains, processes, links and other run-time settings return to it."""
+        savepoint = self.rpc("testnet_savepoint")
         try:
             yield self
         finally:
-            self._repair()
-            if not self.rpc("evm_revert", snapshot):
-                raise FiretowerError("cannot revert to the snapshot: the chain was rolled back to an earlier block")
-
-    def _repair(self) -> None:
-        nodes = json.loads(self.run("status", "--json"))
-        self._restart(nodes)
-        if nodes[0]["twins"] or self.rpc("testnet_network")["links"]:
-            self.heal()
-        for name in nodes[0]["childChains"]:
-            if "/" not in name:
-                self.child(name)._repair()
-        # Last, because a service is ready only once its chains are.
-        self._restart([service for service in nodes[0]["services"] if not service["disabled"]])
-
-    def _restart(self, processes: list[dict[str, Any]]) -> None:
-        for process in processes:
-            command = {"stopped": "start", "paused": "resume"}.get(process["state"])
-            if command:
-                self.run(command, process["name"])
+            self.run("restore-savepoint", savepoint)
 
 
 def _listing(names: Sequence[str]) -> str:

@@ -24,6 +24,6 @@ def firetower(request, tmp_path_factory):
 
 @pytest.fixture
 def firetower_isolated(firetower: Network) -> Iterator[Network]:
-    """The session's network, restored after the test: its chain, and the nodes and links that the test has disrupted."""
+    """The session's network, restored after the test: its chains and all their run-time settings."""
     with firetower.isolated():
         yield firetower

@@ -42,6 +42,7 @@ extension NetworkFolder {
     package static let snapshotNoteName: String = "snapshot.json"
     /// The record in a snapshot. It has another name, so that nobody starts the snapshot and signs its heights again.
     package static let snapshotRecordName: String = "record.json"
+    package static let savepointsName: String = ".savepoints"
     package static let partialSnapshotPrefix: String = ".saving-"
 
     private static var features: FeatureEntries { FeatureEntries.installed.withLock { $0 } }
@@ -162,7 +163,8 @@ extension NetworkFolder {
     /// Injected link faults and impersonation, which last until the whole network stops.
     static let transientEntries: [ListedEntry] = list(
         ListedEntry.files("links.json"), ListedEntry.directory(impersonationName, impersonated))
-    private static let impersonated: [ListedEntry] = ListedEntry.files("0x%", "0x%.off", "all", "all.off", "gas-price")
+    /// The settings that cheat codes keep outside the chain, for all nodes.
+    package static let impersonated: [ListedEntry] = ListedEntry.files("0x%", "0x%.off", "all", "all.off", "gas-price")
 
     /// All entries but the snapshots and the `lastEntries`.
     package var entries: [ListedEntry] {
@@ -179,6 +181,7 @@ extension NetworkFolder {
             ListedEntry.database(ForkSettings.cacheName), ListedEntry.directory(".fork-locks", Self.numberedLocks),
             ListedEntry.directory(".state-locks", Self.numberedLocks),
             ListedEntry.directory(".locks", childLocks),
+            ListedEntry.directory(Self.savepointsName, ListedEntry.files("#")),
             ListedEntry.directory(Self.voteLogsName, ListedEntry.files(Self.nodePatterns)),
             ListedEntry.directory(
                 Self.impersonationName, Self.impersonated + ListedEntry.files(EarlierChains.snapshotNumbersName)),
