@@ -23,7 +23,7 @@ struct EthereumAudit: ChainAudit {
     init(_ network: EthereumNetwork, _ store: ForeignStore) throws(StorageError) {
         (self.network, self.store) = (network, store)
         let genesis = network.genesis
-        if let note = try store.note() {
+        if store.height > 0, let note = try store.note() {
             do throws(RLPError) {
                 var decoder = RLPDecoder(note)
                 var list = try decoder.list()

@@ -24,6 +24,8 @@ public struct FollowOptions: Sendable {
     /// Batches of blocks that are fetched, or wait to be executed. The nodes themselves limit how many they are asked for
     /// at once.
     public var batchesMax = 8
+    /// Earlier findings that may stem from a wrong genesis or profile. Each is either found again or withdrawn.
+    public var unconfirmed: [Discrepancy] = []
     var clock: any UpstreamClock = RealUpstreamClock()
 
     public init() {}
@@ -35,6 +37,10 @@ public enum FollowEvent: Sendable {
     case found(Discrepancy)
     /// The blocks above this point are about to be deleted, because the chain has discarded them.
     case rolledBack(to: FollowProgress)
+    /// The stored blocks are about to be deleted and audited again, because one has an unconfirmed finding.
+    case restarted(at: FollowProgress)
+    /// The block of this unconfirmed finding has passed the check that it had failed.
+    case withdrawn(Discrepancy)
     /// A node keeps us waiting; what it said, once for each reason.
     case waiting(node: String, reason: String)
     /// The audit continues past a block without all checks. It is sent once in a run.

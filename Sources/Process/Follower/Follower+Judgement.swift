@@ -49,6 +49,7 @@ extension Follower {
     func concede(_ block: PreparedBlock, _ source: BlockSource) async throws(Setback) {
         do throws(AuditFailure) {
             _ = try audit.follow(block, conceding: true)
+            withdrawFindings(about: block)
         } catch {
             switch error {
             case .unreadable(let failure): throw .disk(failure)

@@ -95,7 +95,7 @@ extension Follower {
         try await asking(source) { source throws(RemoteFailure) in try await source.blocks(height..<height + 1).first }
     }
 
-    private func onDisk<Value>(_ work: () throws(StorageError) -> Value) throws(Setback) -> Value {
+    func onDisk<Value>(_ work: () throws(StorageError) -> Value) throws(Setback) -> Value {
         do { return try work() } catch { throw .disk(error) }
     }
 }

@@ -2,7 +2,7 @@ import Chain
 import ChainClient
 import EthereumChain
 import NodeAPI
-public import Primitives
+import Primitives
 public import Storage
 
 /// Follows the chain of another network: fetches its blocks, goes over each, and says what does not agree.
@@ -17,7 +17,7 @@ public actor Follower {
     let sources: [BlockSource]
     let store: ForeignStore
     let options: FollowOptions
-    private let tell: @Sendable (FollowEvent) -> Void
+    let tell: @Sendable (FollowEvent) -> Void
     var audit: any ChainAudit
     /// The node that blocks are taken from.
     private var current = 0
@@ -27,6 +27,9 @@ public actor Follower {
     private var unverifiable: [ObjectIdentifier: Doubt] = [:]
     private(set) var findings: [Discrepancy] = []
     private var known: Set<Discrepancy> = []
+    /// Those of `options.unconfirmed` that are neither found again nor withdrawn yet, by their block.
+    var unconfirmed: [Hash32: [Discrepancy]]
+    var isRestartDue: Bool = false
     /// Set when a block cannot be verified, which ends the audit.
     var doubt: Doubt?
     /// The invalid block at which execution has stopped.
@@ -66,6 +69,7 @@ public actor Follower {
         store = try network.store(at: path, progress: migrating)
         audit = try network.audit(keeping: store)
         (self.options, self.tell) = (options, tell)
+        unconfirmed = Dictionary(grouping: options.unconfirmed, by: \.block)
         progress = FollowProgress(
             height: store.height, executed: store.height, written: store.writtenHeight, head: store.height,
             firstState: audit.firstState)
@@ -75,21 +79,16 @@ public actor Follower {
     /// Reads the chain as far as it is written, from another thread.
     public func reader() throws(StorageError) -> StoreReader { try store.reader() }
 
-    /// Whether the block with this hash has passed the audit.
-    public func hasVerified(_ hash: Hash32, at height: Height) throws(StorageError) -> Bool {
-        try store.hash(at: height) == hash
-    }
-
     var source: BlockSource { sources[current] }
 
     func turnToNextNode() { current = (current + 1) % sources.count }
 
     func turn(to source: BlockSource) { current = sources.firstIndex { $0 === source } ?? current }
 
-    func announceRollback(to target: Height) {
+    func announceRollback(to target: Height, as event: (FollowProgress) -> FollowEvent = FollowEvent.rolledBack) {
         progress = FollowProgress(
             height: target, executed: target, written: target, head: target, firstState: audit.firstState)
-        tell(.rolledBack(to: progress))
+        tell(event(progress))
         unverifiable = [:]
     }
 
@@ -109,6 +108,7 @@ public actor Follower {
         var tried = 0
         var hasToldUnverified: Bool = false
         if case .kaia(let kaia) = network { for finding in kaia.findings { report(finding) } }
+        isRestartDue = try hasStoredUnconfirmedBlock()
         if isComplete {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
@@ -119,6 +119,7 @@ public actor Follower {
             let usual = current
             resting = []
             do throws(Setback) {
+                if isRestartDue { try await restart() }
                 let head = try await safeHead()
                 let target = min(head, options.last ?? head)
                 if audit.next <= target { try await advance(to: target, head: head) }
@@ -183,7 +184,7 @@ public actor Follower {
         }
     }
 
-    private var isComplete: Bool { options.last.map { audit.next > $0 } ?? false }
+    private var isComplete: Bool { !isRestartDue && (options.last.map { audit.next > $0 } ?? false) }
 
     /// The highest block that cannot be replaced any more. Where the node that blocks come from has no next one, it is
     /// that of another, which takes its place: honest nodes stop where others go on.
@@ -267,6 +268,7 @@ public actor Follower {
             case .unreadable(let failure): throw .disk(failure)
             }
         }
+        withdrawFindings(about: block)
         let comparesState: Bool = options.compares == .all || isNewest
         guard let result, options.compares != .none, comparesState || !block.block.transactions.isEmpty else { return }
         unasked.append(ExecutedBlock(block: block.block, result: result, comparesState: comparesState))
@@ -329,6 +331,7 @@ public actor Follower {
     private static let troublesMax = 1_000
 
     func report(_ finding: Discrepancy) {
+        unconfirmed[finding.block]?.removeAll { $0.kind == finding.kind && $0.rule == finding.rule }
         guard known.insert(finding).inserted else { return }
         findings.append(finding)
         tell(.found(finding))

@@ -9,11 +9,13 @@ import Validation
 
 /// A genesis file before it is known which client's reading applies.
 public struct GenesisDocument: Sendable {
+    package let text: Bytes
     private let source: ImportedJSON
     private var document: JSONReader { source.objects[0] }
 
     public init(file: String) throws(ImportProblem) {
-        source = try ImportedJSON(ImportedFile.text(of: file, limit: ImportLimits.documentBytesMax), file: file)
+        text = try ImportedFile.text(of: file, limit: ImportLimits.documentBytesMax)
+        source = try ImportedJSON(text, file: file)
         guard source.objects.count == 1 else {
             throw .malformed(file: file, reason: "expected one JSON object, found \(source.objects.count.grouped)")
         }

@@ -90,6 +90,17 @@ class GeneratedTests(AuditCase):
         node.genesis["config"]["governance"]["kip71"]["lowerboundbasefee"] = 0
         self.assertEqual(AGREES, self.follow(node, resumes=True))
 
+    def test_another_genesis_keeps_a_true_finding_about_seals(self):
+        node = Node.new()
+        for committers in [[0, 1, 2], [0, 1], [0, 1, 2]]:
+            node.add(committers)
+        expected = (1, [(2, "seals", "quorum", [])])
+        self.assertEqual(expected, self.follow(node))
+        digest = self.findings[0]["rulesDigest"]
+        node.genesis["config"]["magmaCompatibleBlock"] = 1000
+        self.assertEqual(expected, self.follow(node, resumes=True))
+        self.assertNotEqual(digest, self.findings[0]["rulesDigest"])
+
     def test_a_parameter_of_the_contract_is_a_doubt_or_taken_from_the_node(self):
         node = Node.new(magmaCompatibleBlock=1, koreCompatibleBlock=1, governance={"kip71": FEES, "govParamContract": ADDRESSES[6]})
         node.add(baseFeePerGas=hex(500))

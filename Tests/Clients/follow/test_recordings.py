@@ -150,6 +150,24 @@ class RecordingTests(unittest.TestCase):
         self.assertEqual(0, self.status("--check").returncode)
         self.assertFalse(pathlib.Path(finding["bundle"]).exists())
 
+    def test_findings_about_seals_are_judged_again_under_another_genesis_only(self):
+        def slow_down(block):
+            return lambda config: config.update(transitions=[{"block": block, "blockperiodseconds": 3600}])
+
+        def audit(config=None):
+            run = self.follow("goquorum-qbft-slow-links", config=config)
+            findings = json.loads(self.status("--json").stdout)["findings"]
+            return run.returncode, min((found["height"] for found in findings), default=None), "starts again" in run.stderr
+
+        self.assertEqual(
+            [audit(config) for config in (slow_down(5), slow_down(7), slow_down(7), None)],
+            [(1, 6, False), (1, 8, True), (1, 8, False), (0, None, True)])
+
+    def test_an_audit_that_has_missed_a_change_of_validators_agrees_with_the_right_genesis(self):
+        name = "goquorum-qbft-transition-validators"
+        self.assertEqual(1, self.follow(name, config=lambda config: config.pop("transitions")).returncode)
+        self.assertEqual((0, 0), (self.follow(name).returncode, self.status("--check").returncode))
+
     def test_a_finding_sets_the_exit_code_of_status_on_request(self):
         def alter(answers):
             answers['["eth_getBlockByNumber", ["0x5", true]]']["result"]["gasUsed"] = "0x1"

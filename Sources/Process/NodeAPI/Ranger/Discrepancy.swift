@@ -35,8 +35,9 @@ public struct Discrepancy: Hashable, Sendable {
     public var bundle: Bytes?
     /// The node that told it.
     public var node: String
-    /// `follow` adds these two when it stores the finding.
+    /// `follow` adds these three when it stores the finding.
     package var bundlePath, clientProfile: String?
+    package var rulesDigest: Hash32?
 
     package init(
         _ kind: Kind, at height: Height, _ block: Hash32, rule: String, _ sentence: String, expected: String,
@@ -65,5 +66,6 @@ extension Discrepancy: JSONDocument {
         fields.required("node", \.node, .string)
         fields.nullable("bundle", \.bundlePath, .string, "The path of a file for `verify-fault`.")
         fields.nullable("client", \.clientProfile, .string, "The client profile under which the block was checked.")
+        fields.optional("rulesDigest", \.rulesDigest, .hash, "Identifies the genesis file and that profile.")
     }
 }

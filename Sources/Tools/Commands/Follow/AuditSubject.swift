@@ -1,5 +1,6 @@
 import ClientProfiles
 import Configuration
+import Crypto
 import EthereumChain
 import Follower
 import NativeCalls
@@ -11,6 +12,8 @@ struct AuditSubject {
     private(set) var network: FollowedNetwork
     /// The client profile and why it was chosen; nil for one of Firetower's own networks.
     let profile: String?
+    /// Identifies the genesis file and the profile. Nil for a Firetower network, whose genesis hash covers its rules.
+    private(set) var rulesDigest: Hash32?
 
     /// - Throws: A `Doubt` if the nodes do not belong to the network of this genesis.
     init(genesis file: String, as requested: ClientProfile?, servedBy nodes: [RemoteIdentity]) throws {
@@ -33,6 +36,7 @@ struct AuditSubject {
                 throw ImportProblem.malformed(file: file, reason: "--from applies only to Klaytn and Kaia; see --state")
             }
             try self.init(document, file: file, as: requested, servedBy: identities)
+            if case .ethereum(let found) = network { rulesDigest = Self.digest(of: document, under: found.profile) }
             return
         }
         guard requested == nil else { throw ImportProblem.klaytn(evidence: evidence) }
@@ -54,7 +58,12 @@ struct AuditSubject {
         let kaia: KaiaNetwork = try await .init(
             genesis, after: height, hash: start?.hash, from: nodes, patience: patience)
         self.init(network: .kaia(kaia), profile: "Klaytn or Kaia (\(evidence))")
+        rulesDigest = Self.digest(of: document, under: nil)
         try network.confirm(with: identities)
+    }
+
+    private static func digest(of document: GenesisDocument, under profile: String?) -> Hash32 {
+        keccak256(document.text + Bytes((profile ?? "").utf8))
     }
 
     private init(network: FollowedNetwork, profile: String) { (self.network, self.profile) = (network, profile) }

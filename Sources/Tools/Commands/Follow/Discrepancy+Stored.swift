@@ -25,6 +25,14 @@ extension Discrepancy {
         return key
     }
 
-    /// Whether the finding has kept its block out of the verified chain.
-    var rejectsBlock: Bool { kind == .result || (kind == .rules && !guilty.isEmpty) }
+    /// Whether a run under the rules with this digest judges the block again. What a node has answered stays a finding.
+    func isUnconfirmed(under digest: Hash32?) -> Bool {
+        switch kind {
+        case .answer, .history: false
+        // These have kept their block out of the verified chain, so every run meets it again.
+        case .result: true
+        case .rules where !guilty.isEmpty: true
+        case .rules, .seals: rulesDigest != digest
+        }
+    }
 }

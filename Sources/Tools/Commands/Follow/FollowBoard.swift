@@ -41,7 +41,10 @@ final class FollowBoard: Sendable {
 
     func tell(_ finding: Bytes) { state.withLock { $0.told.append(finding) } }
 
-    func withdraw(_ finding: Bytes) { state.withLock { $0.told.removeAll { $0 == finding } } }
+    /// - Parameter line: Nil removes the finding.
+    func replace(_ finding: Bytes, by line: Bytes?) {
+        state.withLock { $0.told = $0.told.compactMap { $0 == finding ? line : $0 } }
+    }
 
     func take(_ event: FollowEvent) {
         let before = written
@@ -50,10 +53,10 @@ final class FollowBoard: Sendable {
             switch event {
             case .reached(let progress): (state.progress, state.hindrance) = (progress, nil)
             case .found(let finding): state.findings.append(finding)
-            case .rolledBack(let progress):
+            case .rolledBack(let progress), .restarted(let progress):
                 state.progress = progress
                 state.rollbacks.add(to: progress.written)
-            case .unverified: break
+            case .unverified, .withdrawn: break
             case .waiting(let node, let reason): state.hindrance = "\(node): \(reason)"
             }
         }

@@ -33,12 +33,10 @@ actor FollowRun {
     private let sink: AsyncStream<FollowEvent>.Continuation
     /// One JSON object a line.
     private let findings: LineFile
-    /// The keys of the findings that were reported before, also by an earlier run.
-    private var told: Set<Discrepancy>
+    /// By key, the findings that were reported before, also by an earlier run, and their lines in the file.
+    private var told: [Discrepancy: (finding: Discrepancy, line: Bytes)]
     /// How many of them are of earlier runs.
     private var earlierCount: Int
-    /// The blocks that earlier runs rejected, perhaps under a wrong genesis or profile, until this run has passed them.
-    private var rejected: [(line: Bytes, height: Height, hash: Hash32)]
     /// Those that the user's programs have not been told.
     private var untold = 0
     private var lastLine = ContinuousClock.now
@@ -69,8 +67,9 @@ actor FollowRun {
         earlierCount = earlier.count
         let name = findings.path
         let known = try earlier.map { try Discrepancy(line: $0, of: name) }
-        told = Set(known.map(\.key))
-        rejected = zip(earlier, known).filter { $1.rejectsBlock }.map { ($0, $1.height, $1.block) }
+        told = Dictionary(zip(known, earlier).map { ($0.key, ($0, $1)) }) { first, _ in first }
+        var options: FollowOptions = options
+        options.unconfirmed = known.filter { $0.isUnconfirmed(under: subject.rulesDigest) }
         board = FollowBoard(told: earlier)
         let (events, sink) = AsyncStream.makeStream(of: FollowEvent.self)
         (self.events, self.sink) = (events, sink)
@@ -198,9 +197,10 @@ actor FollowRun {
     private func tell(_ notify: AsyncStream<Bytes>.Continuation) async {
         for await event in events {
             switch event {
-            case .reached(let progress):
-                tell(progress)
-                await withdrawFindings(upTo: progress.written)
+            case .reached(let progress): tell(progress)
+            case .restarted:
+                log.notice("earlier findings are from another genesis or profile, so the audit starts again")
+            case .withdrawn(let finding): withdraw(finding)
             case .rolledBack(let progress):
                 log.notice("the chain has rolled back, and the audit resumes from block \(progress.height)")
             case .unverified(let blocks): tell(blocks)
@@ -226,21 +226,23 @@ actor FollowRun {
         log.info("verified block \(progress.height) of \(progress.head)")
     }
 
-    /// Removes earlier findings, and their bundles, against blocks that have turned out to be valid.
-    private func withdrawFindings(upTo written: Height) async {
-        let passed = rejected.filter { $0.height <= written }
-        rejected.removeAll { $0.height <= written }
+    /// Removes an earlier finding, and its bundle.
+    private func withdraw(_ finding: Discrepancy) {
+        guard let line = told.removeValue(forKey: finding.key)?.line else { return }
+        earlierCount -= 1
+        log.warning(
+            "the earlier finding about block \(finding.height) does not hold under these rules, and is withdrawn")
         do {
-            for (line, height, hash) in passed where try await follower.hasVerified(hash, at: height) {
-                board.withdraw(line)
-                earlierCount -= 1
-                try SettingsFile.write(board.told.flatMap { $0 + [UInt8(ascii: "\n")] }, to: findings.path)
-                try SettingsFile.remove(bundlePath(at: height))
-                log.warning("block \(height) is valid under this genesis and profile: the earlier finding is withdrawn")
-            }
+            try replace(line, by: nil)
+            if finding.bundlePath != nil { try SettingsFile.remove(bundlePath(at: finding.height)) }
         } catch {
             log.error("cannot withdraw an earlier finding: \(error.readableDescription)")
         }
+    }
+
+    private func replace(_ line: Bytes, by new: Bytes?) throws {
+        board.replace(line, by: new)
+        try SettingsFile.write(board.told.flatMap { $0 + [UInt8(ascii: "\n")] }, to: findings.path)
     }
 
     private func bundlePath(at height: Height) -> String { "\(folder)/block-\(height).bundle" }
@@ -251,18 +253,21 @@ actor FollowRun {
         // One height can have an invalid block and several conflicts.
         let conflictPath: String = "\(folder)/conflict-\(finding.height)-\(finding.block.hex.prefix(10)).bundle"
         let file = finding.bundle.map { _ in finding.kind == .history ? conflictPath : bundlePath(at: finding.height) }
-        guard told.insert(finding.key).inserted else { return nil }
         var stored: Discrepancy = finding
         stored.bundlePath = file
+        stored.rulesDigest = subject.rulesDigest
         if case .ethereum(let network) = subject.network { stored.clientProfile = network.profile }
         let line = stored.json.json()
-        board.tell(line)
+        let earlier: (finding: Discrepancy, line: Bytes)? = told[finding.key]
+        if let earlier, earlier.finding.rulesDigest == stored.rulesDigest { return nil }
+        told[finding.key] = (stored, line)
+        if earlier == nil { board.tell(line) }
         do {
             if let file, let bundle = finding.bundle { try SettingsFile.write(bundle, to: file) }
-            try findings.append(line)
+            if let earlier { try replace(earlier.line, by: line) } else { try findings.append(line) }
         } catch {
             log.error("cannot save the finding: \(error.readableDescription)")
         }
-        return line
+        return earlier == nil ? line : nil
     }
 }
