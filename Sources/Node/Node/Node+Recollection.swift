@@ -57,10 +57,14 @@ extension Node {
 
     /// A larger council does not require the rangers' answers, because they need not connect to every validator.
     private func hasWaitedForRangers(_ known: Recollection) -> Bool {
+        now >= Self.recallPatience || hasHeardAllRangers(known)
+    }
+
+    private func hasHeardAllRangers(_ known: Recollection) -> Bool {
         let witnesses: Witnesses = known.witnesses
         // Without the launcher, an empty list may only mean that the node has no roster.
         let areKnown: Bool = witnesses.hasReadDisks || !witnesses.rangers.isEmpty
-        return now >= Self.recallPatience || areKnown && witnesses.rangers.allSatisfy(known.hasAnswer)
+        return areKnown && witnesses.rangers.allSatisfy(known.hasAnswer)
     }
 
     private var otherMembers: [Address] { nextCouncil.members.map(\.address).filter { $0 != address } }
@@ -158,7 +162,8 @@ extension Node {
 
     private mutating func speakWithMemory(_ known: Recollection) {
         // A sole validator would seal an empty block at once in the round that it skips to.
-        let isAloneAndUnheard: Bool = otherMembers.isEmpty && known.copy != nil && reportedVotes.isEmpty
+        let isAloneAndUnheard: Bool =
+            otherMembers.isEmpty && reportedVotes.isEmpty && (known.copy != nil || hasHeardAllRangers(known))
         if seemsComplete(known) || isAloneAndUnheard { return speak(recalling: [], from: 0) }
         let heard = ranger.archive.votes(at: tail.height + 1)
         let own: [Vote] = reportedVotes
