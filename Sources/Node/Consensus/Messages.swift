@@ -10,6 +10,8 @@ public struct Proposal: Sendable, Hashable {
     public let roundChanges: [SignedVote]
     /// Where one of those claims a prepared block: the quorum of prepares for the highest such claim.
     public let prepares: [SignedVote]
+    /// The proposer's unsigned statement that it took the block's overrides from the log of cheat codes.
+    public var vouchesForOverrides: Bool = false
 
     public init(vote: SignedVote, block: Block, roundChanges: [SignedVote] = [], prepares: [SignedVote] = []) {
         self.vote = vote
@@ -72,6 +74,7 @@ extension Proposal: RLPEncodable, RLPDecodable {
             list.append(block)
             list.append(list: roundChanges)
             list.append(list: prepares)
+            list.append(vouchesForOverrides)
         }
     }
 
@@ -81,6 +84,7 @@ extension Proposal: RLPEncodable, RLPDecodable {
         block = try Block(from: &list)
         roundChanges = try list.array(of: SignedVote.self, max: Council.memberMax)
         prepares = try list.array(of: SignedVote.self, max: Council.memberMax)
+        vouchesForOverrides = try list.bool()
         try list.finish()
     }
 }

@@ -1,6 +1,7 @@
 public import Chain
 public import FaultProofs
 public import Primitives
+public import Ranger
 
 /// How nodes reconcile their fault proofs (faults.md).
 public enum EvidenceMessage: Sendable, Hashable {
@@ -12,6 +13,8 @@ public enum EvidenceMessage: Sendable, Hashable {
     case proof(FaultProof, CouncilHistory)
     /// This validator has voted for the block without having received all of its overrides from any node.
     case unannouncedOverride(block: Hash32)
+    /// The proposer of the block at this height has not vouched for an override that this validator had not received.
+    case unrequestedOverride(HeightRecord.UnrequestedOverride, height: Height)
     /// The sender's signature over the blobs of its proposal.
     case attestation(BlobAttestation)
 
@@ -40,6 +43,10 @@ extension EvidenceMessage: RLPEncodable, RLPDecodable {
             case .attestation(let attestation):
                 list.append(UInt64(4))
                 list.append(attestation)
+            case .unrequestedOverride(let finding, let height):
+                list.append(UInt64(5))
+                list.append(finding)
+                list.append(height)
             }
         }
     }
@@ -55,6 +62,7 @@ extension EvidenceMessage: RLPEncodable, RLPDecodable {
         case 2: self = try .proof(FaultProof(from: &list), CouncilHistory(from: &list))
         case 3: self = .unannouncedOverride(block: try list.hash())
         case 4: self = .attestation(try BlobAttestation(from: &list))
+        case 5: self = try .unrequestedOverride(.init(from: &list), height: list.uint64())
         default: throw .invalidValue(at: list.position, "an evidence message of an unknown kind")
         }
         try list.finish()

@@ -37,6 +37,7 @@ extension Node {
         case .sealed, .blocks, .headers, .votes, .fault, .decisions, .evidence(.proof), .sidecars(.response): true
         // Their handlers accept them only from validators, with or without a token.
         case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride),
+            .evidence(.unrequestedOverride),
             .admission(.report):
             true
         // The host removes those with a `TransactionPrivilege` when it has recovered their signers.

@@ -189,6 +189,7 @@ extension Node {
             note(.remark("dropped transaction \(hash): it reads more state than a block may"))
         }
         buffer.add(block, as: block.hash)
+        checkOverrides(proposedIn: block.block, by: address)
         reserveSidecars(of: block.block)
         time.sawProposal(of: block.hash)
         sendAdmissionReports(on: block, round: round)
@@ -217,7 +218,7 @@ extension Node {
 
     func wire(_ message: ConsensusMessage) -> Message {
         switch message {
-        case .proposal(let proposal): .proposal(proposal)
+        case .proposal(let proposal): .proposal(vouching(for: proposal))
         case .vote(let vote): .vote(vote)
         case .roundChange(let change): .roundChange(change)
         }
@@ -254,7 +255,7 @@ extension Node {
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
-        checkOverrides(of: validated.block)
+        checkOverrides(sealedIn: validated.block)
         noteSeal(certificate)
         let earlierGas: GasTerms = chain.gas
         tail = ChainHead(validated.block, certificate: certificate)
@@ -267,6 +268,7 @@ extension Node {
         gasBudget.record(tail.header.gasUsed, milliseconds: time.millisecondsSinceHead)
         ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate), at: now)
         noteChange(at: height)
+        recordUnrequestedOverrides()
         if height.isMultiple(of: FaultyHeights.storingPeriod) { storeRecords() }
         investigations.keep(validated.accessList, of: hash)
         for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
@@ -313,6 +315,7 @@ extension Node {
     mutating func receive(_ message: ConsensusMessage, from number: PeerNumber?) {
         guard case .proposal(let proposal) = message else { return dispatch(message, from: number) }
         suspect(proposal, from: number)
+        if let number { checkOverrides(of: proposal, from: number) }
         dispatch(message, from: number)
         examineSuspects()
     }

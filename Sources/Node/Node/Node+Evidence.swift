@@ -1,4 +1,4 @@
-package import Chain
+import Chain
 import FaultProofs
 import Primitives
 import Ranger
@@ -6,6 +6,11 @@ import Ranger
 // A node offers each proof to each peer until that confirms it, so no lost message, restart or rollback loses one.
 
 extension Node {
+    mutating func offerEvidence(to numbers: [PeerNumber]) {
+        repeatUnrequestedOverrides(to: numbers)
+        offerProofs(to: numbers)
+    }
+
     mutating func offerProofs(to numbers: [PeerNumber]) {
         guard !proofQueue.published.ids.isEmpty, !runState.isRollingBack else { return }
         proofQueue.published.keep(only: table.numbers)
@@ -35,39 +40,11 @@ extension Node {
             // Nobody may use up another validator's share of the memory.
             if peer.isCouncil, attestation.validator == peer.address { sidecars.watch.keep(attestation) }
         case .unannouncedOverride(let block):
-            guard peer.isCouncil else { return }
-            overrideReports.add(block, by: peer.address)
-            noteUnrequestedOverrides()
-        }
-    }
-
-    /// Call this before the pending overrides learn that the block is sealed.
-    mutating func checkOverrides(of block: Block) {
-        guard !isSettled(block.number), let entry = unknownOverrides(of: block).first else { return }
-        if isRanger {
-            overrideReports.suspect(
-                entry, in: block, sealedBy: committee(at: block.number, parent: block.header.parentHash))
-            noteUnrequestedOverrides()
-        } else if buffer.executedBlock(block.hash) != nil || buffer.proposal(of: block.hash) != nil {
-            send(.evidence(.unannouncedOverride(block: block.hash)), to: table.numbers)
-        }
-    }
-
-    private func unknownOverrides(of block: Block) -> [Override] {
-        block.extension.cheats.overrides.filter { !$0.isMining && !overrides.contains($0) }
-    }
-
-    /// The overrides of a block that this node has refused, and that no client has requested.
-    ///
-    /// - Returns: Nil until a validator confirms that it had not received one either. This node may have been away.
-    package func forgedOverrides(of block: Block) -> [Override]? {
-        let unknown: [Override] = unknownOverrides(of: block)
-        return unknown.isEmpty || overrideReports.isReported(block.hash) ? unknown : nil
-    }
-
-    private mutating func noteUnrequestedOverrides() {
-        for (height, entry) in overrideReports.takeConfirmed() {
-            note(.unrequestedOverride(height: height, entry.change.text))
+            if peer.isCouncil { overrideReports.addUnannounced(block, by: peer.address) }
+        case .unrequestedOverride(let finding, let height):
+            guard peer.isCouncil, isOfOurEra(peer), !hasUnrequestedOverride(at: height) else { return }
+            overrideReports.add(finding, at: height, by: peer.address)
+            recordUnrequestedOverrides()
         }
     }
 }

@@ -4,7 +4,7 @@ import FaultProofs
 public import Primitives
 public import Ranger
 
-/// The records of the heights with a proof. Each lasts as long as one of its proofs.
+/// The records of the heights with a proof or an unrequested override. Each lasts as long as one of those.
 struct FaultyHeights: Sendable {
     /// Records are written at least once in so many blocks, long before the archive forgets their votes.
     static let storingPeriod: Height = 16
@@ -72,14 +72,7 @@ extension Node {
 
     /// Stores the record of a new proof's height, and deletes those whose last proof was dropped.
     mutating func keepRecord(of proof: FaultProof, dropping dropped: [ProvenFault]) {
-        for fault in dropped
-        where !ranger.desk.retention.entries.contains(where: {
-            ($0.fault.height, $0.fault.era) == (fault.height, fault.era)
-        }) {
-            let key: HeightRecord.Key = .init(era: fault.era, height: fault.height)
-            faultyHeights.changed.remove(key)
-            if faultyHeights.records.removeValue(forKey: key) != nil { emit(.storeRecord(key, nil)) }
-        }
+        for fault in dropped { deleteRecordIfUnused(.init(era: fault.era, height: fault.height)) }
         // A made-up era can have the number of a real one.
         guard [eras, previousEra?.eras ?? eras].contains(where: { $0.recovery(at: proof.height) == proof.recovery })
         else { return }
@@ -88,6 +81,22 @@ extension Node {
         let key: HeightRecord.Key = .init(era: proof.recovery?.era ?? 0, height: proof.height)
         noteTime(of: \.proof, at: key)
         storeRecord(key, adding: certificates)
+    }
+
+    mutating func setUnrequestedOverride(_ finding: HeightRecord.UnrequestedOverride?, at key: HeightRecord.Key) {
+        guard var record = record(key) else { return }
+        record.unrequestedOverride = finding
+        faultyHeights.records[key] = record
+        emit(.storeRecord(key, record))
+        deleteRecordIfUnused(key)
+    }
+
+    private mutating func deleteRecordIfUnused(_ key: HeightRecord.Key) {
+        guard faultyHeights.records[key]?.unrequestedOverride == nil,
+            !ranger.desk.retention.entries.contains(where: { ($0.fault.height, $0.fault.era) == (key.height, key.era) })
+        else { return }
+        faultyHeights.changed.remove(key)
+        if faultyHeights.records.removeValue(forKey: key) != nil { emit(.storeRecord(key, nil)) }
     }
 
     mutating func noteChange(at height: Height) {

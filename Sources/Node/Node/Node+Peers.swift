@@ -142,7 +142,7 @@ extension Node {
         if isNew { note(.peerUp(name: hello.name, address: peer.address)) }
         // Only the greeting shows whether the peer is on another branch, which must not get this one's cheat codes.
         if isNew || !peer.hasGreetedInItsEra && isOfOurEra(peer) { tellLocals(to: peer) }
-        offerProofs(to: [peer.number])
+        offerEvidence(to: [peer.number])
         if !hello.listen.isEmpty { table.learn(hello.listen, key: peer.address) }
         // Neither side may ever seal another block.
         if hasOtherBranch(peer.number), !forks.explains(hello.headHash, at: hello.head) {
@@ -210,7 +210,7 @@ extension Node {
         maintainForks()
         if !runState.isRollingBack { storeVotes() }
         storeRecords()
-        offerProofs(to: table.numbers)
+        offerEvidence(to: table.numbers)
         examineSuspects()
         accuseFurtherSealers()
         askForVotes()

@@ -67,9 +67,11 @@ extension Node {
 
     /// How each member of the council of the next height has done its work lately, in the council's order.
     public var scores: [ValidatorScore] {
-        ranger.scores(of: council(at: tail.height + 1).members.map(\.address), at: now) {
+        var scores: [ValidatorScore] = ranger.scores(of: council(at: tail.height + 1).members.map(\.address), at: now) {
             committee(at: $0, parent: $1)
         }
+        addUnrequestedOverrides(to: &scores)
+        return scores
     }
 
     /// By the monotonic clock. Nil if this process has not seen the head being voted on, so that only its timestamp tells.

@@ -7,6 +7,8 @@ public struct ConductObservation: Sendable, Hashable {
         case silence, failedTurns, censorship
         /// It says that its pool has not admitted what its blocks have left out. That is no misbehavior, unless it lies.
         case refusal
+        /// Its sealed blocks have an override that no client has requested. It lasts until a rollback discards them.
+        case unrequestedOverride
     }
 
     public var kind: Kind
@@ -22,12 +24,19 @@ public struct ConductObservation: Sendable, Hashable {
     public var latestHeights: [Height] = []
     /// For censorship: whether that transaction is still pending, and the latest blocks have left it out too.
     public var isPending: Bool = false
-    /// For a refusal: what the validator says.
+    /// For a refusal: what the validator says. For unrequested overrides: the first of them.
     public var reason: String?
 
     public init(_ kind: Kind) { self.kind = kind }
 
-    mutating func count(_ height: Height) { (since, last, blocks) = (blocks == 0 ? height : since, height, blocks + 1) }
+    public mutating func count(_ height: Height) {
+        if blocks == 0 { since = height }
+        last = height
+        blocks += 1
+    }
+
+    /// Whether it fails a health check. The chain tolerates the others.
+    public var isWarning: Bool { isPending || kind == .unrequestedOverride }
 
     /// A clause whose subject is the validator.
     public var text: String {
@@ -41,6 +50,9 @@ public struct ConductObservation: Sendable, Hashable {
         case .refusal:
             "did not admit valid transactions of \(account?.hex ?? "an account") for \(blocks.counted("block")) "
                 + "between heights \(since) and \(last), and says: \(reason ?? "")"
+        case .unrequestedOverride:
+            "put an override that no client requested into block \(since)"
+                + (blocks > 1 ? ", and most recently into block \(last)" : "") + ": \(reason ?? "")"
         }
     }
 }

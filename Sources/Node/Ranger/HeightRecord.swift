@@ -50,6 +50,19 @@ public struct HeightRecord: Sendable, Hashable {
         public init(block: Hash32, reason: String) { (self.block, self.reason) = (block, reason) }
     }
 
+    /// An override of the sealed block that no client has requested.
+    public struct UnrequestedOverride: Sendable, Hashable {
+        private static let charactersMax: Int = 200
+
+        public let proposer: Address
+        public let text: String
+
+        public init(proposer: Address, text: String) {
+            self.proposer = proposer
+            self.text = String(text.unicodeScalars.prefix(Self.charactersMax))
+        }
+    }
+
     public var key: Key
     /// In ascending order.
     public var committee: [Address]
@@ -62,6 +75,7 @@ public struct HeightRecord: Sendable, Hashable {
     public var rejections: [Rejection] = []
     /// Nil if the node has seen none of the events, or has forgotten them.
     public var times: HeightTimes?
+    public var unrequestedOverride: UnrequestedOverride?
     /// Whether a rollback has discarded the height. It is not stored.
     public var isDiscarded: Bool = false
 
@@ -122,7 +136,8 @@ extension HeightRecord: RLPEncodable, RLPDecodable {
                     items.append(Bytes(rejection.reason.utf8))
                 }
             }
-            if let times { list.list { times.encode(into: &$0) } }
+            if times != nil || unrequestedOverride != nil { list.list { times?.encode(into: &$0) } }
+            if let unrequestedOverride { list.append(unrequestedOverride) }
         }
     }
 
@@ -152,6 +167,23 @@ extension HeightRecord: RLPEncodable, RLPDecodable {
         }
         guard !list.isAtEnd else { return }
         items = try list.list()
-        times = try HeightTimes(key, from: &items)
+        if !items.isAtEnd { times = try HeightTimes(key, from: &items) }
+        guard !list.isAtEnd else { return }
+        unrequestedOverride = try UnrequestedOverride(from: &list)
+    }
+}
+
+extension HeightRecord.UnrequestedOverride: RLPEncodable, RLPDecodable {
+    public func encode(into encoder: inout RLPEncoder) {
+        encoder.list { list in
+            list.append(proposer)
+            list.append(Bytes(text.utf8))
+        }
+    }
+
+    public init(from decoder: inout RLPDecoder) throws(RLPError) {
+        var list: RLPDecoder = try decoder.list()
+        try self.init(proposer: list.address(), text: String(decoding: list.bytes(), as: UTF8.self))
+        try list.finish()
     }
 }

@@ -7,7 +7,8 @@ import Primitives
 /// Whether the faults that are known are those that a test expects.
 struct FaultComparison {
     /// The faults of one chain, and the ids of those that need not be expected. Only a descendant has a name.
-    typealias Chain = (child: String?, flags: [FaultLab.Flag], excused: Set<Hash32>)
+    /// `overrides` describes each validator's overrides that no client has requested.
+    typealias Chain = (child: String?, flags: [FaultLab.Flag], excused: Set<Hash32>, overrides: [String])
 
     /// Faults without a proof.
     let missing: [String]
@@ -20,10 +21,13 @@ struct FaultComparison {
         let all: [FaultLab.Flag] = chains.flatMap(\.flags)
         let undone: Set<Hash32> = Set(all.filter(\.isUndone).map(\.id))
         let standing: [FaultLab.Flag] = all.filter { !undone.contains($0.id) }
-        expected = wanted.map { $0.name + ($0.isProven(by: standing) ? "" : " (undone by a rollback)") }
-        missing = wanted.filter { !$0.isProven(by: all) }.map(\.name)
+        let overrides: [String] = chains.flatMap(\.overrides)
+        expected = wanted.map {
+            $0.name + ($0.isOverride || $0.isProven(by: standing) ? "" : " (undone by a rollback)")
+        }
+        missing = wanted.filter { $0.isOverride ? overrides.isEmpty : !$0.isProven(by: all) }.map(\.name)
         surplus =
-            chains.flatMap { child, flags, excused -> [String] in
+            chains.flatMap { child, flags, excused, _ -> [String] in
                 let allowed: [FaultLab.Flag] = flags.filter { flag in
                     excused.contains(flag.id) || wanted.contains { $0.explains(flag, among: flags) }
                 }
@@ -33,7 +37,7 @@ struct FaultComparison {
                     "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)\(child.map { " of \($0)" } ?? "")"
                         + (undone.contains(flag.id) ? " (undone, but not injected)" : "")
                 }
-            }.distinct
+            }.distinct + (wanted.contains(where: \.isOverride) ? [] : overrides)
     }
 
     var isMet: Bool { missing.isEmpty && surplus.isEmpty }
@@ -56,6 +60,10 @@ struct ExpectedFault {
     let name: String
     let proofs: [FaultRow.ProofSort]
 
+    /// The one fault without a proof that can be expected, because it changes the state.
+    static let inventedOverride: ExpectedFault = .init(name: "invented-override", proofs: [])
+
+    fileprivate var isOverride: Bool { name == Self.inventedOverride.name }
     private var isFork: Bool { FaultKind(rawValue: name) == .fork }
 
     /// Conflicting votes come with a fork, but do not prove one.

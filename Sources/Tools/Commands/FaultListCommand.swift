@@ -11,6 +11,7 @@ import Launcher
 import Misconduct
 import NodeAPI
 import Primitives
+import Ranger
 import Scenarios
 import Waiting
 
@@ -48,6 +49,7 @@ struct FaultListCommand: CheckCommand {
         get throws {
             guard expect != ["none"] else { return [] }
             return try expect.map { name in
+                if name == ExpectedFault.inventedOverride.name { return .inventedOverride }
                 guard let fault = FaultKind(rawValue: name) else {
                     let file: FaultFile? = try FaultFile.shipped.first { $0.name == name }.map(FaultFile.init)
                     if case let rule = file?.settings["expect.rule"] ?? name, ProvenFault.rules.contains(rule) {
@@ -92,6 +94,7 @@ struct FaultListCommand: CheckCommand {
         guard isCheck else {
             let own: ChainFaults = .init(child: nil, network: network)
             try await show([ChainFaults(child: nil, network: network, flags: flags(of: own))])
+            if !json { for line in await unrequestedOverrides(in: own) { say(line + ".") } }
             return .yes
         }
         let (comparison, chains): (FaultComparison, [ChainFaults]) = try await judge(network)
@@ -135,6 +138,20 @@ struct FaultListCommand: CheckCommand {
             Console.complain("note: \(problem): \(ReplacedFault.unprovenReason)\n")
         }
         return (present + replaced).filter { $0.height >= firstHeight(of: chain) }
+    }
+
+    /// Asks the validators too, because a ranger that was cut off may not have heard of one yet.
+    private func unrequestedOverrides(in chain: ChainFaults) async -> [String] {
+        let (survey, responses) = await chain.network.surveyor().ask(.blocks) { _ in [RangerAPI.conduct().raw] }
+        return CouncilConduct(responses, in: Diagnosis(survey)).validators.flatMap { conduct -> [String] in
+            let name: String = chain.network.record.name(of: conduct.score.validator.hex)
+            return conduct.score.observed.filter {
+                $0.kind == .unrequestedOverride && $0.last >= firstHeight(of: chain)
+            }
+            .map {
+                "\(name)\(chain.child.map { " of \($0)" } ?? "") \($0.text.printable(atMost: 600)) (observed, not proven)"
+            }
+        }
     }
 
     /// The ids of the injected faults that a rollback has undone, or whose chain was replaced.
@@ -210,7 +227,9 @@ struct FaultListCommand: CheckCommand {
                     guard let child = chains[index].child else { throw error }
                     gap = gap ?? .operation("cannot check the child chain \(child)", reason: error.readableDescription)
                 }
-                known.append((chains[index].child, chains[index].flags, try await excused(in: chains[index])))
+                let chain: ChainFaults = chains[index]
+                known.append(
+                    (chain.child, chain.flags, try await excused(in: chain), await unrequestedOverrides(in: chain)))
             }
             let comparison: FaultComparison = .init(wanted, known)
             if !comparison.isFinal, await poll.next() {

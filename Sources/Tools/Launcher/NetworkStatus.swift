@@ -56,7 +56,7 @@ package struct NetworkStatus: Sendable {
             guard let status = nodes.first(where: { $0.node.address == accounts[index].score.validator }),
                 diagnosis.isImpaired(status.surveyed)
             else { continue }
-            accounts[index].score.observed.removeAll { $0.kind != .censorship }
+            accounts[index].score.observed.removeAll { $0.kind == .silence || $0.kind == .failedTurns }
         }
         return HealthCheck.conduct(of: accounts) { name($0) ?? $0.hex }
     }

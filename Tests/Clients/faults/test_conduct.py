@@ -1,4 +1,4 @@
-"""Tests the verdicts on faults that the chain survives: repeated ones, silence and censorship."""
+"""Tests the verdicts on faults that the chain survives: repeated ones, silence, censorship and invented overrides."""
 
 import json
 import unittest
@@ -7,6 +7,8 @@ from support.client import wait_until
 from support.constants import DEV0
 from support.network import Network
 from support.paths import REPOSITORY
+
+THIEF = "0x000000000000000000000000000000000000bad0"
 
 
 class Case(unittest.TestCase):
@@ -101,6 +103,29 @@ class Observations(Case):
         self.assertEqual((answer["verdict"], answer["culprits"], answer["convicted"]), ("observed", ["cn3"], []))
         self.assertEqual(self.notices(), [("cn3", "validator.censoring")])
         self.network.run("faults", "--expect", "none")
+
+    def test_an_unrequested_override_fails_the_checks_until_a_rollback(self):
+        def checks():
+            return [self.network.exit_code("status", "--check"), self.network.exit_code("faults", "--expect", "none")]
+
+        self.start()
+        self.cn1("anvil_setBalance", DEV0, hex(10**24))
+        self.mine(1)
+        self.network.wait()
+        self.assertEqual((checks(), self.network.exit_code("faults", "--expect", "invented-override")), ([0, 0], 1))
+        self.network.run("stop", "rn1")
+        self.network.run("inject", "invented-override", "--node", "cn2")
+        self.mine(8)
+        self.assertEqual(self.cn1("eth_getBalance", THIEF, "latest"), hex(1000 * 10**18))
+        self.cn1("anvil_mine", hex(1000))
+        self.restart()
+        wait_until("the ranger hears of it", lambda: self.notices() == [("cn2", "validator.overriding")])
+        self.assertEqual(checks(), [1, 1])
+        self.network.run("faults", "--expect", "invented-override")
+        self.network.run("rollback", 0, "--keep-transactions")
+        self.mine(1)
+        self.network.wait()
+        self.assertEqual((checks(), self.cn1("eth_getBalance", THIEF, "latest")), ([0, 0], "0x0"))
 
     def test_censorship_survives_a_restart_and_ends_when_it_is_cancelled(self):
         self.start(validators=2, blockTime="200ms")

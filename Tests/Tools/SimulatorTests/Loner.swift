@@ -18,7 +18,8 @@ struct Loner {
 
     let index: Int
     var node: Node<SimulatedScheme>
-    var ledger = MemoryLedger(Self.genesis)
+    let spec: ChainSpec
+    var ledger: MemoryLedger
     var now = Duration.zero
     var votes: [VoteRecord] = []
     /// What its log was begun anew with, each time.
@@ -31,13 +32,15 @@ struct Loner {
     var recorded: [(proof: FaultProof, fault: ProvenFault)] = []
     var archived: [SignedVote] = []
 
-    init(_ index: Int, clockBehind: Duration = .zero, memory: NodeMemory? = nil) {
+    init(_ index: Int, clockBehind: Duration = .zero, memory: NodeMemory? = nil, spec: ChainSpec = Self.spec) {
         self.index = index
+        self.spec = spec
+        ledger = MemoryLedger(spec.genesis)
         let settings = NodeSettings(
-            name: "cn\(index + 1)", chain: Self.spec, publicKey: SimulatedNetwork.nodeKey(index), listen: "",
+            name: "cn\(index + 1)", chain: spec, publicKey: SimulatedNetwork.nodeKey(index), listen: "",
             bootstrap: [], blockTime: .milliseconds(200),
             wallClockStart: World.epoch - UInt64(clockBehind / .milliseconds(1)))
-        let tail = ChainHead(Self.genesis.block(), certificate: nil)
+        let tail = ChainHead(spec.genesis.block(), certificate: nil)
         node = Node(settings: settings, scheme: SimulatedScheme(), memory: memory ?? NodeMemory(tail: tail))
         handle(.started)
     }
@@ -51,7 +54,7 @@ struct Loner {
         return (0..<council).first { address($0) == proposer } ?? 0
     }
 
-    static func sign(_ vote: Vote, by index: Int) -> SignedVote {
+    static func sign(_ vote: Vote, by index: Int, on genesis: Genesis = genesis) -> SignedVote {
         SignedVote(
             vote: vote, validator: address(index),
             signature: SimulatedScheme().sign(
@@ -100,7 +103,7 @@ struct Loner {
             votes += records
             handle(.durable(records))
         case .restoreVotes(let records): restored.append(records)
-        case .sign(let vote): handle(.signed(Self.sign(vote, by: index)))
+        case .sign(let vote): handle(.signed(Self.sign(vote, by: index, on: spec.genesis)))
         case .append(let block):
             ledger.apply(block.validated)
             chain.append(block)
@@ -130,7 +133,7 @@ struct Loner {
 
     private func verdict(on proof: FaultProof) -> ProofOutcome {
         do {
-            return .proven(try verify(proof, on: Self.spec, scheme: SimulatedScheme()))
+            return .proven(try verify(proof, on: spec, scheme: SimulatedScheme()))
         } catch {
             return .refused("\(error)")
         }
@@ -138,7 +141,7 @@ struct Loner {
 
     /// What its host answers from.
     private var hosted: HostedChain<MemoryLedger> {
-        HostedChain(Self.spec, head: chain.last?.hash ?? Self.genesis.hash, ledger: ledger)
+        HostedChain(spec, head: chain.last?.hash ?? spec.genesis.hash, ledger: ledger)
     }
 
     /// The consensus messages of one kind that it has said.

@@ -40,7 +40,9 @@ extension ConductObservation: JSONDocument {
         fields.optional("waitedMilliseconds", \.waitedMilliseconds, .quantity, "The longest wait of one of them.")
         fields.sparse("latest", \.latestHeights, .array(.quantity), "The heights of the latest three omissions.")
         fields.sparse("pending", \.isPending, .bool, "Whether blocks are still leaving that transaction out.")
-        fields.optional("reason", \.reason, .string, "Why the pool has refused it, as the validator says.")
+        fields.optional(
+            "reason", \.reason, .string,
+            "Why the pool has refused it, as the validator says, or the first unrequested override.")
         fields.derived("text", .string) { $0.text }
     }
 }

@@ -36,7 +36,7 @@ package struct ValidatorConduct: JSONDocument {
         fields.nullable("proven", \.proven, Conviction.format, "Its latest fault that is neither a drill nor undone.")
     }
 
-    /// They are notices, because the chain tolerates such a validator.
+    /// Most are notices, because the chain tolerates such a validator.
     package func findings(about name: String) -> [HealthFinding] {
         let conviction: HealthFinding? = proven.map {
             HealthFinding(
@@ -53,9 +53,11 @@ package struct ValidatorConduct: JSONDocument {
                     case .censorship:
                         (.validatorCensoring, "To remove it from the council, run `firetower remove \(name)`.")
                     case .refusal: (.validatorRefusing, "Compare the limits of its pool with those of the rangers.")
+                    case .unrequestedOverride:
+                        (.validatorOverriding, "To undo it, run `firetower rollback \(observation.since - 1)`.")
                     }
                 return HealthFinding(
-                    code, observation.isPending ? .warning : .notice, subject: name,
+                    code, observation.isWarning ? .warning : .notice, subject: name,
                     "the validator \(observation.text) (observed, not proven)",
                     advice: advice)
             }
@@ -101,6 +103,7 @@ extension HealthFinding.Code {
     package static let validatorFailingTurns: Self = .init("validator.failingTurns")
     package static let validatorCensoring: Self = .init("validator.censoring")
     package static let validatorRefusing: Self = .init("validator.refusing")
+    package static let validatorOverriding: Self = .init("validator.overriding")
 }
 
 extension HealthCheck {

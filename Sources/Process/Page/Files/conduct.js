@@ -14,7 +14,13 @@ const refreshSeconds = 2;
 const witnessesShownMax = 8;
 
 /** @type {Record<string, string>} */
-const observationTitles = { silence: "silent", failedTurns: "failing turns", censorship: "censoring", refusal: "refusing" };
+const observationTitles = {
+  silence: "silent",
+  failedTurns: "failing turns",
+  censorship: "censoring",
+  refusal: "refusing",
+  unrequestedOverride: "inventing overrides",
+};
 
 /** @param {string} validator @param {Situation} situation */
 function drawValidator(validator, situation) {

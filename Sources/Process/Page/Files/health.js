@@ -31,6 +31,7 @@ export const observations = {
   "validator.censoring": "censoring",
   "validator.failingTurns": "failing turns",
   "validator.refusing": "refusing transactions",
+  "validator.overriding": "inventing overrides",
 };
 
 /** @param {string} inconclusive @returns {Health} */
