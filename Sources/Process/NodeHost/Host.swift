@@ -329,9 +329,9 @@ actor Host {
     }
 
     private func append(_ block: SealedBlock) {
-        ledger.append(block, isMoreComing: node.isCatchingUp, isSyncing: syncReport != nil) {
-            self.post(.storageFailed($0))
-        }
+        ledger.append(
+            block, isMoreComing: node.isCatchingUp, isSyncing: syncReport != nil, isPeriodic: !node.clock.rhythm.waits
+        ) { self.post(.storageFailed($0)) }
         if !block.block.extension.cheats.overrides.isEmpty { onceStored { $0.rewriteOverrides() } }
         runStakingAgent()
     }

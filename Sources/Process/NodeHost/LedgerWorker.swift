@@ -45,6 +45,10 @@ actor LedgerWorker {
     /// take all of its cores and disk bandwidth.
     private static let flushPauseFactor: Int = 3
     private static let flushPauseMax: TimeAmount = .seconds(1)
+    /// When the state is written for SQL queries, unless another requested block comes first. Nil while no timer is set.
+    private var idleFlushDeadline: NIODeadline?
+    /// Longer than a test's pause between two transactions, because a rollback of flushed blocks has to write.
+    private static let idleFlushDelay: TimeAmount = .seconds(2)
     private var isClosed: Bool = false
 
     init(
@@ -96,8 +100,10 @@ actor LedgerWorker {
     /// - Parameters:
     ///   - isMoreComing: Whether it may be written together with those that follow.
     ///   - isSyncing: Whether the node is behind its peers.
+    ///   - isPeriodic: Whether the chain seals blocks by the clock. Its empty blocks then count as idle.
     nonisolated func append(
-        _ block: SealedBlock, isMoreComing: Bool, isSyncing: Bool, orElse fail: @escaping @Sendable (String) -> Void
+        _ block: SealedBlock, isMoreComing: Bool, isSyncing: Bool, isPeriodic: Bool,
+        orElse fail: @escaping @Sendable (String) -> Void
     ) {
         let number = appends.order()
         enqueue(isOfSync: true) { worker in
@@ -110,7 +116,30 @@ actor LedgerWorker {
                 worker.console?.appended(block.validated, isSyncing: isSyncing)
             }
             worker.scheduleFlushStep(orElse: fail)
+            let isEmpty: Bool = block.block.transactions.isEmpty && block.block.extension.cheats.overrides.isEmpty
+            if !isEmpty || !isPeriodic { worker.postponeIdleFlush(orElse: fail) }
         }
+    }
+
+    /// A block only moves the deadline, so a busy node sets one timer per `idleFlushDelay`, and an idle one none.
+    private func postponeIdleFlush(orElse fail: @escaping @Sendable (String) -> Void) {
+        let deadline: NIODeadline = .now() + Self.idleFlushDelay
+        if idleFlushDeadline == nil { scheduleIdleFlush(at: deadline, orElse: fail) }
+        idleFlushDeadline = deadline
+    }
+
+    private func scheduleIdleFlush(at deadline: NIODeadline, orElse fail: @escaping @Sendable (String) -> Void) {
+        loop.scheduleTask(deadline: deadline) { self.assumeIsolated { $0.flushIfIdle(orElse: fail) } }
+    }
+
+    private func flushIfIdle(orElse fail: @escaping @Sendable (String) -> Void) {
+        guard !isClosed, let deadline = idleFlushDeadline else { return }
+        guard deadline <= .now() else { return scheduleIdleFlush(at: deadline, orElse: fail) }
+        idleFlushDeadline = nil
+        // A flush that is under way may not have the latest blocks.
+        guard !store.isFlushDue else { return postponeIdleFlush(orElse: fail) }
+        write(orElse: fail) { try $0.beginFlush() }
+        scheduleFlushStep(orElse: fail)
     }
 
     /// Each step goes behind all work that is waiting, so none of that waits for more than one step.

@@ -43,8 +43,8 @@ struct Replay {
             }
             try Task.checkCancellation()
         }
-        // On an idle chain, no block would follow to complete an interrupted flush.
-        if store.isFlushDue { try store.flush() }
+        // On an idle chain, no block would follow to cause a flush.
+        try store.flush()
     }
 
     private func execute(_ height: Height, by council: Council) throws -> ValidatedBlock {

@@ -19,6 +19,13 @@ extension ChainStore {
         try state.continuePruning(rowsMax: Self.stepRows)
     }
 
+    /// Makes a flush of all state in memory due, unless one is under way. `flushIfDue` then writes it.
+    public func beginFlush() throws(StorageError) {
+        guard state.canBeginFlush else { return }
+        try writeHeld()
+        state.beginFlush()
+    }
+
     /// Writes all state that waits in memory, and folds the write-ahead log into the file. After a crash during a flush, it
     /// writes no state until the blocks of that flush are reapplied.
     public func flush() throws(StorageError) {
