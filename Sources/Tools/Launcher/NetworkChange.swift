@@ -146,6 +146,8 @@ struct Demand {
     let keys: Set<String>
     /// Those of them that the last manifest did not ask for in the same way.
     private let newKeys: Set<String>
+    /// Those of them that are asked for only by being left out.
+    private var omittedKeys: Set<String> = []
     /// The keys of the last manifest.
     private let last: [String: JSONValue]
 
@@ -155,7 +157,9 @@ struct Demand {
         if let given = wishes.manifest?.document {
             keys.formUnion(given.keys)
             // Leaving out a secret does not ask for its default.
-            keys.formUnion(Set(last.keys).subtracting([SettingTable.key(\.rpcToken), SettingTable.key(\.mnemonic)]))
+            let secrets: [String] = [SettingTable.key(\.rpcToken), SettingTable.key(\.mnemonic)]
+            omittedKeys = Set(last.keys).subtracting(keys).subtracting(secrets)
+            keys.formUnion(omittedKeys)
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
         }
         let table: SettingTable = .shared
@@ -208,7 +212,10 @@ struct Demand {
     /// `current` with what was asked for, and the settings that this changed.
     func applied(to current: TestnetManifest) -> (manifest: TestnetManifest, changed: [any SettingDeclaration]) {
         var applied: TestnetManifest = current
-        applied.values.copy(from: manifest.values) { keys.contains($0.key) && ($0.canChange || $0.isForNodes) }
+        applied.values.copy(from: manifest.values) { setting in
+            let isKept: Bool = omittedKeys.contains(setting.key) && setting.restricts(in: current.values)
+            return keys.contains(setting.key) && !isKept && (setting.canChange || setting.isForNodes)
+        }
         // The default depends on the chain that exists.
         applied.rangersChallenge = applied.effectiveRangersChallenge
         let changed: [any SettingDeclaration] = SettingTable.all.filter {

@@ -68,8 +68,36 @@ struct `A network that exists` {
         #expect(try prepare(nil).report == [])
 
         // Leaving the key out again is an edit too.
-        #expect(try prepare("{\"rpcToken\": false, \"accounts\": 3}").report == report)
+        let restored: String = Self.restrictions.contains(key) ? ", \"\(key)\": true" : ""
+        #expect(try prepare("{\"rpcToken\": false, \"accounts\": 3\(restored)}").report == report)
         #expect(try first.record.nodes.map { try configuration(of: $0.name) } == before)
+    }
+
+    private static let restrictions: [String] = [
+        "unlockAccounts", "allowFaultInjection", "development", "allowUnprotected",
+    ]
+
+    @Test(arguments: restrictions)
+    func `lifts a restriction only if a manifest asks for that`(key: String) throws {
+        _ = try prepare("{\"\(key)\": true}")
+        let permissive: NodeConfiguration = try configuration(of: "cn1")
+        _ = try prepare("{\"\(key)\": false}")
+        let restricted: NodeConfiguration = try configuration(of: "cn1")
+        #expect(restricted != permissive)
+        for _ in 0..<2 {
+            _ = try prepare("{}")
+            #expect(try configuration(of: "cn1") == restricted)
+        }
+        _ = try prepare("{\"\(key)\": true}")
+        #expect(try configuration(of: "cn1") == permissive)
+    }
+
+    @Test
+    func `stays locked, and loses a permission, if the next manifest omits their keys`() throws {
+        _ = try prepare("{\"unlockAccounts\": true, \"development\": true}") { $0.unlockAccounts = false }
+        _ = try prepare("{\"allowFaultInjection\": false}")
+        #expect(try configuration(of: "cn1").developmentAccounts == nil)
+        #expect(try !configuration(of: "cn1").servesCheatCodes)
     }
 
     @Test(arguments: [

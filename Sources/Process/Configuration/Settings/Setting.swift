@@ -47,6 +47,10 @@ public final class Setting<Scope, Value: Hashable & Sendable>: SettingDeclaratio
         values[self] = ofNode ? nodeDefault : defaultValue
     }
 
+    package func restricts(in values: SettingValues) -> Bool {
+        traits.contains(.restriction) && format.write(values[self]) == .bool(false)
+    }
+
     package func declare(inManifest fields: inout FieldTable<TestnetManifest>) {
         for name in names { fields.computed(name, format, get: { _ in nil }, set: { $0.values[self] = $1 }) }
     }
@@ -94,6 +98,8 @@ package protocol SettingDeclaration: Sendable {
     var isForNodes: Bool { get }
 
     func setDefault(in values: inout SettingValues, ofNode: Bool)
+    /// Whether it is a restriction that is in force.
+    func restricts(in values: SettingValues) -> Bool
     func declare(inManifest fields: inout FieldTable<TestnetManifest>)
     func declare(inNode fields: inout FieldTable<NodeConfiguration>)
     /// Reads the value of the setting's option.
@@ -121,6 +127,8 @@ package enum SettingTrait: Sendable {
     case inheritedByShards
     /// Only a chain with cheat codes may have another value than the default.
     case needsCheatCodes
+    /// `false` restricts clients, so it stays in force if a later manifest omits the key.
+    case restriction
 }
 
 /// The command-line option of a setting.

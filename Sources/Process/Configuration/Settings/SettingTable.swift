@@ -73,7 +73,7 @@ public final class SettingTable: Sendable {
         })
 
     public let unlockAccounts: NetworkSetting<Bool> = .init(
-        "unlockAccounts", .bool, default: true, traits: [.inheritedByShards],
+        "unlockAccounts", .bool, default: true, traits: [.inheritedByShards, .restriction],
         "Nodes sign transactions for the funded accounts. `up --locked` sets it to `false`",
         option: .init(
             "locked", implies: "false",
@@ -147,7 +147,8 @@ public final class SettingTable: Sendable {
         })
 
     public let development: NodeSetting<Bool?> = .init(
-        "development", .optional(.bool), default: nil, shownAs: "same as `allowFaultInjection`", traits: [.rootOnly],
+        "development", .optional(.bool), default: nil, shownAs: "same as `allowFaultInjection`",
+        traits: [.rootOnly, .restriction],
         """
         Nodes serve [cheat codes](../guides/cheat-codes.md), including impersonation. On a chain that was created without \
         it, no cheat code is ever valid
@@ -312,11 +313,11 @@ public final class SettingTable: Sendable {
         """)
 
     public let allowFaultInjection: NodeSetting<Bool> = .init(
-        "allowFaultInjection", .bool, default: true, nodeDefault: false,
+        "allowFaultInjection", .bool, default: true, nodeDefault: false, traits: [.restriction],
         "Enables `firetower inject`")
 
     public let allowUnprotected: NodeSetting<Bool> = .init(
-        "allowUnprotected", .bool, default: true, nodeDefault: false,
+        "allowUnprotected", .bool, default: true, nodeDefault: false, traits: [.restriction],
         "Accept transactions without EIP-155 replay protection")
 
     public let recoverByItself: NodeSetting<Bool> = .init(
