@@ -119,7 +119,13 @@ public struct Up: Sendable {
 
     /// Refuses an existing network that a supervisor runs, before any of its files is changed.
     private func takeOver(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) {
-        let network: LocalNetwork = try .init(folder)
+        var network: LocalNetwork = try .init(folder)
+        if try await network.hasStoppedContainers(checksPorts: wishes.basePort == nil) {
+            try network.requireNodeDirectories()
+            try network.leaveContainers()
+            report("this starts the nodes on this machine; repeat `prepare` before you start them in containers again")
+            network = try .init(folder)
+        }
         // Nodes on other hosts may have taken their directories along.
         if network.record.hosts == nil { try network.requireNodeDirectories() }
         var record: NetworkRecord = network.record

@@ -61,10 +61,9 @@ struct RestoredSettings {
 
     private static func apply(_ now: Configured, to file: String, isSameNode: Bool) throws {
         try NodeConfiguration.edit(file: file) { settings in
-            settings.rpc = Endpoint(host: now.settings.rpc.host, port: settings.rpc.port)
-            settings.webSocket = settings.webSocket.map {
-                Endpoint(host: (now.settings.webSocket ?? now.settings.rpc).host, port: $0.port)
-            }
+            settings.rpc = Endpoint(host: now.hostOutsideContainers ?? now.settings.rpc.host, port: settings.rpc.port)
+            let webSocketHost: String = now.hostOutsideContainers ?? (now.settings.webSocket ?? now.settings.rpc).host
+            settings.webSocket = settings.webSocket.map { Endpoint(host: webSocketHost, port: $0.port) }
             // A node that was removed since gets no further addresses.
             settings.otherRPC = settings.otherRPC.filter { isSameNode && now.settings.otherRPC.contains($0) }
             // A snapshot of another network may have other accounts.
@@ -95,13 +94,17 @@ struct RestoredSettings {
 private struct Configured {
     let document: JSONValue
     let settings: NodeConfiguration
+    /// In a container, a node listens on all addresses, which would expose a restored one.
+    let hostOutsideContainers: String?
 
     /// Those that can be read. Services have another kind of configuration, and a restore may be meant to repair a node's.
     static func all(in network: NetworkFolder) -> [Configured] {
         // An interrupted restore has moved the current ones away.
         [network.interruptedRestore, network].compactMap(\.self).flatMap { folder in
-            folder.members.map { folder.configPath(of: $0.name) }.compactMap {
-                try? Configured(document: JSONValue(file: $0), settings: NodeConfiguration(file: $0))
+            let host: String? = (try? LocalNetwork(folder))?.hostOutsideContainers
+            return folder.members.map { folder.configPath(of: $0.name) }.compactMap {
+                try? Configured(
+                    document: JSONValue(file: $0), settings: NodeConfiguration(file: $0), hostOutsideContainers: host)
             }
         }
     }

@@ -22,13 +22,15 @@ struct SaveSnapshotCommand: ResultCommand {
     @OptionGroup var format: FormatOptions
 
     func result() async throws -> JSONValue {
-        let location: NetworkLocation = try options.network().location
-        // Nodes that were started by hand in this directory can be copied like the launcher's.
-        guard location.supervisor.kind == .launcher else {
-            throw location.refusal(to: "save a snapshot", instead: "snapshot")
+        let network: LocalNetwork = try options.network()
+        if try await !network.isStoppedComposeProject() {
+            // Nodes that were started by hand in this directory can be copied like the launcher's.
+            guard network.supervisor.kind == .launcher else {
+                throw network.location.refusal(to: "save a snapshot", instead: "snapshot")
+            }
+            try Snapshots.requireRoot(options.folder)
+            try await network.requireNoOpenFork(to: "save a snapshot")
         }
-        try Snapshots.requireRoot(options.folder)
-        try await LocalNetwork(options.folder).requireNoOpenFork(to: "save a snapshot")
         let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
             try Snapshots(options.folder).save(name)
         }

@@ -245,8 +245,7 @@ struct Snapshots {
         }
         try Self.requireRoot(NetworkFolder(source))
         try target.requireNoUnmanaged(to: "restore the snapshot")
-        if isNetwork {
-            let network: LocalNetwork = try .init(target)
+        if isNetwork, case let network = try LocalNetwork(target), try await !network.isStoppedComposeProject() {
             try network.requireOwnProcesses(to: "restore a snapshot", instead: "snapshot")
             try await network.requireNoOtherProcess(of: network.record.nodes, to: "restore a snapshot")
         }

@@ -1,5 +1,6 @@
 internal import Chain
 internal import Configuration
+internal import JSON
 internal import Primitives
 
 extension LocalNetwork {
@@ -59,6 +60,49 @@ extension LocalNetwork {
                 child = try child.changed(to: wishes) { _ in }
             }
             try child.updateChildren(inContainers: inContainers)
+        }
+    }
+
+    /// Whether `prepare` has moved this root chain's tree into containers, and none of them runs.
+    ///
+    /// - Parameter checksPorts: Also looks at the published ports, because locks may not leave a virtual machine.
+    package func hasStoppedContainers(checksPorts: Bool = true) async throws(TestnetError) -> Bool {
+        guard folder.enclosing == nil, hostOutsideContainers != nil else { return false }
+        for chain in try withDescendants() {
+            // The host names of shards are chosen when they are created.
+            if try chain.isShard() { return false }
+            for name in System.names(in: chain.folder.path) where try chain.folder.hasLockedData(name) { return false }
+        }
+        guard checksPorts else { return true }
+        var published: NetworkRecord = record
+        published.move(to: record.basePort, at: nil)
+        return await !LocalNetwork(folder: folder, record: published).runsOnCopies()
+    }
+
+    /// Whether Compose has stopped. Unlike pods, its containers leave their latest data in this directory.
+    package func isStoppedComposeProject() async throws(TestnetError) -> Bool {
+        supervisor.kind == .compose ? try await hasStoppedContainers() : false
+    }
+
+    /// The `rpcHost` that `prepare` has replaced for containers. Nil if it has not, or if the manifest names the hosts.
+    package var hostOutsideContainers: String? {
+        guard record.hosts == .pattern(folder.workloadName(of: "{node}")) else { return nil }
+        let manifest: [String: JSONValue] = folder.lastManifest
+        guard manifest[SettingTable.key(\.hosts)] == nil else { return nil }
+        return manifest[SettingTable.key(\.rpcHost)]?.string ?? Ports.host
+    }
+
+    /// Gives the tree its addresses on this machine again. The root goes last, so that a second call completes the first.
+    func leaveContainers() throws(TestnetError) {
+        for chain in try withDescendants().reversed() {
+            guard let host = chain.hostOutsideContainers else { continue }
+            for service in chain.folder.services { System.removeFile(chain.folder.portsPath(of: service.name)) }
+            var record: NetworkRecord = chain.record
+            record.supervisor = nil
+            var wishes: Up.Wishes = .init()
+            wishes.options[given: \.hosts] = .some(nil)
+            wishes.rpcHost = host
+            _ = try LocalNetwork(folder: chain.folder, record: record).changed(to: wishes) { _ in }
         }
     }
 
