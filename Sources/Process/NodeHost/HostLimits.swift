@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 package import Consensus
+import EthRPC
 import NIOCore
 import Node
 import Primitives
@@ -35,6 +36,7 @@ extension NodeConfiguration {
     /// The limits of its JSON-RPC.
     func rpcLimits(isFork: Bool, transactionGasMax: Gas) -> RPCLimits {
         var limits = RPCLimits()
+        limits.admitFaultProofs()
         if self.limits[.requestBytesMax] != NodeLimit.requestBytesMax.range.upperBound {
             limits.bodyBytesAdvice = "raise limits.requestBytesMax, or start anvil with --no-request-size-limit"
         }

@@ -82,6 +82,8 @@ class Evidence(Case):
         self.assertGreater((self.network.directory / "large.proof").stat().st_size, 8 << 20)
         self.network.run("verify-fault", "large.proof", "--genesis", self.network.folder / "genesis.json")
         self.assertEqual(self.network.json("inject", "--status")[0]["name"], "oversized-block")
+        data = self.ranger("ranger_getFault", proof["id"])["proof"]
+        self.assertEqual(self.cn1("ranger_submitFault", data)["id"], proof["id"])
 
 
 class Observations(Case):

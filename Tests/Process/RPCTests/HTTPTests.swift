@@ -221,6 +221,22 @@ import Testing
         }
     }
 
+    @Test func `only a single call of the large method may exceed the limit`() async throws {
+        try await TestServer.run { configuration in
+            configuration.limits.bodyBytesMax = 10_000
+            configuration.limits.largeCall = LargeCall(method: "web3_sha3", bytesMax: 20_000)
+        } _: { world in
+            let data: String = "\"0x" + String(repeating: "0", count: 12_000) + "\""
+            let call: String = #"{"jsonrpc":"2.0","id":1,"params":[\#(data)],"method":"web3_sha3"}"#
+            let response: JSONValue = try await world.post(call).json()
+            #expect(response["result"]?.string?.count == 66)
+            for other in [
+                call.replacing("web3_sha3", with: "eth_call"), "[\(call)]", call.replacing("0000", with: "00000000"),
+                call.replacing(data, with: "\(data.prefix(6_000))\",\(data)"),
+            ] { #expect(try await world.post(other).status == 413) }
+        }
+    }
+
     @Test func `bodies of all connections share one budget`() async throws {
         try await TestServer.run { configuration in
             configuration.limits.bodyBytesInFlightMax = 10_000

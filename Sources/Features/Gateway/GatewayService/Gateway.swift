@@ -71,6 +71,7 @@ package actor Gateway {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let upstreams = UpstreamPool(settings, on: loop, log: log)
         var limits: RPCLimits = RPCLimits()
+        limits.admitFaultProofs()
         // Faults hold requests for long, and that must not keep others from being read.
         (limits.connectionsMax, limits.webSocketsMax) = (Self.connectionsMax, Self.connectionsMax)
         (limits.webSocketCallsMax, limits.requestsWaitingMax) = (Self.connectionsMax, 4 * Self.connectionsMax)

@@ -8,6 +8,8 @@ public struct RPCLimits: Sendable {
     public var bodyBytesMax = 5 << 20
     /// How a user can raise that limit. Nil if there is no way.
     public var bodyBytesAdvice: String?
+    /// The one method whose calls may be larger.
+    package var largeCall: LargeCall?
     /// Bytes of all bodies being received or answered at once; more is 429.
     public var bodyBytesInFlightMax = 32 << 20
     /// Bytes of a refused body that are read and thrown away so that the refusal arrives.

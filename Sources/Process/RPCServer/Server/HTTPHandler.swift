@@ -151,7 +151,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             // The array inside the state must be unique for the append to be in place.
             state = .idle
             let size = body.readableBytes + part.readableBytes
-            if size > service.limits.bodyBytesMax {
+            if size > service.limits.receivedBytesMax {
                 refuse(head, service.tooLarge, received: size)
             } else if !connections.reserve(part.readableBytes) {
                 refuse(head, service.busy, received: size)
@@ -181,7 +181,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             http.goOn(context.pipeline.syncOperations)
         }
         switch state {
-        case .receiving(let head, let body): answer(head, body)
+        case .receiving(let head, let body) where service.limits.admits(body): answer(head, body)
+        case .receiving(let head, _): finish(head, service.tooLarge)
         case .asking(let head, let report):
             work(head) { [service] in await service.reporter.answer(report, host: head.headers.first(name: "host")) }
         case .discarding(let head, let answer, _): finish(head, answer)

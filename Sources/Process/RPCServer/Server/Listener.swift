@@ -35,7 +35,7 @@ struct Listener {
             let pipeline = channel.pipeline.syncOperations
             let counter: FrameByteCounter = FrameByteCounter(connections: connections.value)
             try pipeline.addHandler(counter)
-            try pipeline.addHandler(IPCFraming(bytesMax: service.limits.bodyBytesMax))
+            try pipeline.addHandler(IPCFraming(bytesMax: service.limits.receivedBytesMax))
             try pipeline.addHandler(
                 WebSocketHandler(
                     service: service, connections: connections.value, subscriptions: subscriptions, undecoded: counter,
@@ -51,7 +51,7 @@ struct Listener {
     private var upgrader: NIOWebSocketServerUpgrader {
         let (service, connections, subscriptions) = (service, connections, subscriptions)
         return NIOWebSocketServerUpgrader(
-            maxFrameSize: service.limits.bodyBytesMax, automaticErrorHandling: false,
+            maxFrameSize: service.limits.receivedBytesMax, automaticErrorHandling: false,
             // Whether it may be was decided when the request came.
             shouldUpgrade: { channel, head in
                 channel.eventLoop.makeSucceededFuture(service.handshakeHeaders(to: head))

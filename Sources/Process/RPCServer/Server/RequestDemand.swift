@@ -59,7 +59,7 @@ extension HTTPService {
         if !isTrustedSource(head) {
             return .text(.unsupportedMediaType, "invalid content type, only application/json is supported")
         }
-        return bodyLength > limits.bodyBytesMax ? tooLarge : nil
+        return bodyLength > limits.receivedBytesMax ? tooLarge : nil
     }
 
     // MARK: Hosts and origins

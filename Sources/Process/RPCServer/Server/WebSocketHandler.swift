@@ -168,13 +168,14 @@ final class WebSocketHandler: ChannelDuplexHandler {
         message = nil
         frameCount = isFirst ? 1 : frameCount + 1
         let size = frame.length
-        guard whole.readableBytes + size <= limits.bodyBytesMax, frameCount <= limits.webSocketFramesMax else {
+        guard whole.readableBytes + size <= limits.receivedBytesMax, frameCount <= limits.receivedFramesMax else {
             return close(saying: .messageTooLarge)
         }
         guard connections.reserve(size) else { return close(saying: .tryAgainLater) }
         reserved += size
         if isFirst { whole = frame.unmaskedData } else { whole.writeImmutableBuffer(frame.unmaskedData) }
         guard frame.fin else { return message = whole }
+        guard limits.admits(whole) else { return close(saying: .messageTooLarge) }
         // Only now, since a character may be parted between two frames.
         guard !isText || whole.isUTF8 else { return close(saying: .dataInconsistentWithMessage) }
         if calls.count < limits.webSocketCallsMax { begin(whole) } else { waiting.append(whole) }
