@@ -172,7 +172,7 @@ def carry_the_largest(m):
     task = m.post(input=data, stepsMax=2**40, callbackGas=5_000_000)
     m.solve(task, input=data, output=output, steps=2**40, checkpoints=1_023)
     m.pass_window()
-    m.finish(task)
+    expect(m.finish(task)["gasUsed"] <= 250_000, "finishing takes more gas than a solver reckons with")
     expect(m.calls.result(task).call()[1] == output, "the output has changed")
 
 

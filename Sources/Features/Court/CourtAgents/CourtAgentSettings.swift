@@ -6,11 +6,12 @@ package import Primitives
 /// The role and the limits of a `CourtAgent`.
 package struct CourtAgentSettings: Sendable {
     package struct Solving: Sendable {
-        let rewardMin: UInt256
+        /// Nil for what the gas of a task costs.
+        let rewardMin: UInt256?
         /// Maps the step count of a run to the first step with a false state. Nil for an honest solver.
         let lieAt: (@Sendable (UInt64) -> UInt64)?
 
-        package init(rewardMin: UInt256 = 0, lieAt: (@Sendable (UInt64) -> UInt64)? = nil) {
+        package init(rewardMin: UInt256? = nil, lieAt: (@Sendable (UInt64) -> UInt64)? = nil) {
             (self.rewardMin, self.lieAt) = (rewardMin, lieAt)
         }
     }

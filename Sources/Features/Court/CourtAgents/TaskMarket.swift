@@ -2,6 +2,7 @@ import ABI
 import Chain
 package import ChainAccess
 import CourtContracts
+import Crypto
 package import Primitives
 import Wasm
 
@@ -33,6 +34,11 @@ package struct TaskTerms: Sendable {
 /// Reads the task market (tasks.md), and builds the calls to it.
 package struct TaskMarket: Sendable {
     package let address: Address
+
+    /// The storage slot of `callbackGases`, which has no getter. Another would give the market another address.
+    private static let callbackGasesSlot: UInt256 = 3
+    /// What `finish` takes at most without a callback, for the longest output.
+    private static let finishingGas: Gas = 250_000
 
     package init(at address: Address) { self.address = address }
 
@@ -89,6 +95,18 @@ package struct TaskMarket: Sendable {
         let input = try decoding("the input of task \(task.id)") { try TaskMarketABI.posted.decode(data: log.data).3 }
         try Computation.validate(input: input)
         return input
+    }
+
+    /// The most gas that collecting the reward can take. The solver also pays for the owner's callback.
+    func finishingGasMax(of task: MarketTask, on chain: some ChainView, at height: Height) async throws(ChainError)
+        -> Gas
+    {
+        let slot: UInt256 = .init(keccak256(Self.callbackGasesSlot.hash.bytes + UInt256(task.id).hash.bytes))
+        let words: [UInt256] = try await chain.storage(of: address, [slot], at: .height(height))
+        guard let callbackGas = words.first?.asUInt64, callbackGas <= TransactionSender.gasMax else {
+            throw .malformed("the market has no valid callbackGas for task \(task.id)")
+        }
+        return Self.finishingGas + callbackGas
     }
 
     func hasClaim(

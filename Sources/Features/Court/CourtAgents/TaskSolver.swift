@@ -20,6 +20,8 @@ struct TaskSolver: Sendable {
         var skipReason: String?
         /// The task is postponed until the account has this much.
         var balanceNeeded: UInt256 = 0
+        /// The task is postponed until its reward pays for this much gas.
+        var gasNeeded: Gas = 0
         /// Runs that took too long for the task's challenge period.
         var slowRuns = 0
 
@@ -44,6 +46,8 @@ struct TaskSolver: Sendable {
     private var count: UInt64 = 0
     private var balance: UInt256 = 0
     private var depositMin: UInt256 = 0
+    /// What the solver would pay per gas now.
+    private var gasPrice: UInt256 = 0
     /// What it may cost to defend the most expensive of the solver's open claims.
     private var reserve: UInt256 = 0
 
@@ -79,7 +83,10 @@ struct TaskSolver: Sendable {
         (open, count) = (updated.filter { !$0.task.isClosed && $0.task.state != .expired }, last)
         guard open.contains(where: { $0.task.state == .waiting }) else { return }
         balance = try await chain.balance(of: settings.account, at: .height(height))
-        depositMin = CourtCall.depositMin(atBaseFee: try await chain.fees().baseFee)
+        let fees: FeeLevel = try await chain.fees()
+        let offer: FeeOffer = FeePolicy.prompt.offer(at: fees, balance: balance)
+        depositMin = CourtCall.depositMin(atBaseFee: fees.baseFee)
+        gasPrice = min(offer.cap, fees.baseFee + offer.tip)
         let own = moves.map(\.move).filter { $0.owner == settings.account }
         reserve = own.map { Self.reserve($0.deposit, steps: $0.steps, segments: $0.segmentCount) }.max() ?? 0
     }
@@ -103,7 +110,7 @@ struct TaskSolver: Sendable {
                     "collect", "collected", "the reward of \(task.reward.formattedKLAY) for task \(task.id)")
                 actions.append(CourtAction(subject: .task(task.id), call: call, wording: wording))
             } else if task.state == .waiting, entry.job == nil, entry.skipReason == nil, jobCount < Self.jobsMax,
-                balance >= entry.balanceNeeded, task.deposit >= depositMin
+                balance >= entry.balanceNeeded, task.deposit >= depositMin, task.reward >= cost(of: entry.gasNeeded)
             {
                 if let reason = try await objection(to: task, on: chain, at: height) {
                     open[index].skip(reason, &events)
@@ -115,14 +122,46 @@ struct TaskSolver: Sendable {
                 }
             }
         }
-        return actions + claims(sentBy: sender, &events)
+        for claim in claims(sentBy: sender, &events) {
+            if !sender.isPending(claim.subject), try await postponesAsLoss(claim, on: chain, at: height, &events) {
+                continue
+            }
+            actions.append(claim)
+        }
+        return actions
+    }
+
+    private func cost(of gas: Gas) -> UInt256 {
+        let (amount, overflows) = gasPrice.multipliedReportingOverflow(by: UInt256(gas))
+        return overflows ? .max : amount
+    }
+
+    /// Postpones the claim's task if its reward does not pay for submitting the claim and collecting the reward.
+    private mutating func postponesAsLoss(
+        _ claim: CourtAction, on chain: some ChainView, at height: Height, _ events: inout [CourtAgentEvent]
+    ) async throws(ChainError) -> Bool {
+        // A reward that pays for two transactions of any size needs no estimate.
+        guard solving.rewardMin == nil, let index = open.firstIndex(where: { claim.subject == .task($0.task.id) }),
+            case let task = open[index].task, task.reward < cost(of: 2 * TransactionSender.gasMax)
+        else { return false }
+        var gas: Gas = try await market.finishingGasMax(of: task, on: chain, at: height)
+        do throws(ChainError) { gas += try await chain.estimateGas(of: claim.call, from: settings.account) } catch {
+            // The sender reports why a claim is rejected.
+            if error.isUnavailable { throw error }
+        }
+        guard task.reward < cost(of: gas) else { return false }
+        open[index].dropJob()
+        open[index].gasNeeded = gas
+        let (reward, fees) = task.reward.formattedKLAY(versus: cost(of: gas))
+        events.append(.progress("postponed task \(task.id): its reward is \(reward), but its gas may cost \(fees)"))
+        return true
     }
 
     private func objection(
         to task: MarketTask, on chain: some ChainView, at height: Height
     ) async throws(ChainError) -> String? {
-        guard task.reward >= solving.rewardMin else {
-            let (reward, minimum) = task.reward.formattedKLAY(versus: solving.rewardMin)
+        if let rewardMin = solving.rewardMin, task.reward < rewardMin {
+            let (reward, minimum) = task.reward.formattedKLAY(versus: rewardMin)
             return "its reward of \(reward) is below the minimum of \(minimum)"
         }
         guard solving.lieAt != nil,

@@ -39,14 +39,14 @@ struct SolverCommand: AsyncParsableCommand {
     var lie: LieArgument?
     @Option(
         name: .customLong("min-reward"),
-        help: ArgumentHelp("Skip tasks with a lower reward.", valueName: "KLAY"))
-    var rewardMin = KLAYArgument(0)
+        help: ArgumentHelp("Skip tasks with a lower reward (default: the cost of the task's gas).", valueName: "KLAY"))
+    var rewardMin: KLAYArgument?
     @OptionGroup var options: PartyOptions
 
     func run() async throws {
         try await options.work(
             as: lie == nil ? .solver : .liar,
-            solving: CourtAgentSettings.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
+            solving: CourtAgentSettings.Solving(rewardMin: rewardMin?.peb, lieAt: lie?.choice))
     }
 }
 

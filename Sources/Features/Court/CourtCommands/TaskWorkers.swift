@@ -106,9 +106,10 @@ package struct TaskWorkers: Sendable {
 
     private func settings(of role: Role, key: AccountKey) -> CourtAgentSettings {
         var settings = CourtAgentSettings(key: key)
+        // The task's owner has asked for these solvers, so they work for any reward.
         switch role {
-        case .solver: settings.solving = CourtAgentSettings.Solving()
-        case .cheater: settings.solving = CourtAgentSettings.Solving(lieAt: { $0 / 2 })
+        case .solver: settings.solving = CourtAgentSettings.Solving(rewardMin: 0)
+        case .cheater: settings.solving = CourtAgentSettings.Solving(rewardMin: 0, lieAt: { $0 / 2 })
         case .challenger: settings.parts = parts
         }
         return settings
