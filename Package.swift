@@ -322,7 +322,7 @@ let featureServices: [Target] = [
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "ChainAccess",
             "CourtContracts", "CourtAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration",
-            "ChainClient", "NodeHost", .logging,
+            "JSON", "ChainClient", "NodeHost", .logging,
         ]),
     // `economy_` methods.
     shell(

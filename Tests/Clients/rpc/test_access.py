@@ -27,7 +27,7 @@ UNAUTHORIZED, UNKNOWN_METHOD, INVALID_ARGUMENT = 4100, -32601, -32602
 # The server declares what each method does. These patterns say independently what must be protected.
 CONTROLS = re.compile(
     r"(anvil|hardhat|evm|tenderly|personal|testnet)_|\w+_(sign|sendTransaction|sendUnsigned|resend)"
-    r"|(debug_(setHead|clearTxpool)|council_followParent|governance_vote|istanbul_(propose|discard))$"
+    r"|(debug_(setHead|clearTxpool)|council_(announceChallenger|followParent)|governance_vote|istanbul_(propose|discard))$"
 )
 READS = re.compile(
     r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"

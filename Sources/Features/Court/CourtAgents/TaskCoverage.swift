@@ -18,9 +18,24 @@ package enum TaskCoverage: Sendable {
 
     package static let checkName = "tasks"
 
+    /// A running challenger that is not part of a node.
+    package struct Challenger: Sendable {
+        let balance: UInt256
+        /// Nil if it checks all tasks.
+        let tasks: [UInt64]?
+
+        package init(balance: UInt256, tasks: [UInt64]?) {
+            self.balance = balance
+            self.tasks = tasks
+        }
+    }
+
     /// - Parameter tasks: Those that wait for a solver or are in their challenge period.
-    package func check(open tasks: [(id: UInt64, deposit: UInt256)]) -> HealthCheck {
-        HealthCheck(Self.checkName, findings(tasks))
+    package func check(open tasks: [(id: UInt64, deposit: UInt256)], besides others: [Challenger] = []) -> HealthCheck {
+        let unchecked: [(id: UInt64, deposit: UInt256)] = tasks.filter { task in
+            !others.contains { $0.balance >= task.deposit && $0.tasks?.contains(task.id) ?? true }
+        }
+        return HealthCheck(Self.checkName, findings(unchecked))
     }
 
     private func findings(_ tasks: [(id: UInt64, deposit: UInt256)]) -> [HealthFinding] {
@@ -30,7 +45,7 @@ package enum TaskCoverage: Sendable {
             return tasks.map { task in
                 HealthFinding(
                     .taskUnchecked, .warning, subject: "task \(task.id)",
-                    "no ranger checks the result, so a false one is accepted unless a separate challenger runs",
+                    "no challenger that can pay the deposit checks the result, so a false one would be accepted",
                     advice: "Start a ranger with \"rangersChallenge\" in the manifest, or run `firetower challenger`.")
             }
         case .thisRanger(let name, let balance):

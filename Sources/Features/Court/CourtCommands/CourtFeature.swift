@@ -14,6 +14,7 @@ extension Feature {
             node: { node in
                 var result = RangerChallenger.nodeExtension(for: node)
                 let health = try TaskHealth(in: node)
+                result.methods = { _ in health.methods }
                 result.healthChecks = { [challenger = result.healthChecks] in
                     await health.checks($0) + (challenger?($0) ?? [])
                 }

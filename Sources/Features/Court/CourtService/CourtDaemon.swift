@@ -42,6 +42,9 @@ package struct CourtDaemon: Sendable {
         var agent = CourtAgent(settings, market: try ShippedTaskMarket().market, jobs: ThreadJobRunner())
         var (lastFailure, idleAt): (ChainError?, CourtActivity.Mark?) = (nil, nil)
         let idle: StepOutcome = StepOutcome(wakingOn: .state, orAfter: Self.idleInterval)
+        // A ranger reports on its own challenger.
+        let announcer: Task<Void, Never>? = settings.solving == nil && activity == nil ? announcing(on: chain) : nil
+        defer { announcer?.cancel() }
         follower.follow([chain])
         await follower.run { _ in
             // Read before the step, so that no change goes unnoticed.
@@ -72,6 +75,12 @@ package struct CourtDaemon: Sendable {
         return agent.completion
     }
 
+    /// It has a client of its own, so that it never delays a move.
+    private func announcing(on chain: ChainClient) -> Task<Void, Never> {
+        let own: ChainClient = client(of: chain)
+        return Task { await ChallengerAnnouncements.keepAnnouncing(settings, on: own, warn: warn) }
+    }
+
     /// A failure here is final, so these requests have the client's longer default timeout.
     private func connect() async throws(ChainError) -> ChainClient {
         let first = try await ChainClient(nodes)
@@ -81,6 +90,10 @@ package struct CourtDaemon: Sendable {
             settings.onlyTasks.map { ($0.count == 1 ? "task " : "tasks ") + $0.map(\.description).enumeration }
             ?? (settings.solving == nil ? "claims" : "tasks")
         log("watching \(subject) on chain \(first.chainID) as \(settings.account) (balance \(balance.formattedKLAY))")
+        return client(of: first)
+    }
+
+    private func client(of first: ChainClient) -> ChainClient {
         var options = ChainClient.Options()
         options.timeout = Self.requestTimeout
         return ChainClient(nodes, chainID: first.chainID, startingAt: nodes.firstIndex(of: first.address) ?? 0, options)

@@ -9,7 +9,7 @@ package import Health
 import NodeAPI
 package import NodeHost
 import Primitives
-import RPCServer
+package import RPCServer
 import Validation
 
 /// The health check for tasks that no challenger checks.
@@ -17,9 +17,10 @@ package struct TaskHealth: Sendable {
     private let node: NodeContext
     private let market: TaskMarket
     private let chain: ChainClient
+    private let announcements: ChallengerAnnouncements = .init()
 
     /// Only the latest tasks are checked.
-    private static let tasksMax: UInt64 = 32
+    static let tasksMax: UInt64 = 32
     private static let timeout = Duration.seconds(2)
 
     package init(in node: NodeContext) throws {
@@ -28,6 +29,9 @@ package struct TaskHealth: Sendable {
         (self.node, market) = (node, try ShippedTaskMarket().market)
         chain = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID, options)
     }
+
+    /// Those by which separate challengers make themselves known.
+    package var methods: [RPCMethod] { node.chain.rules.hasCourt ? [announcements.method(of: node)] : [] }
 
     /// No check on a chain where the market is not deployed.
     package func checks(_ context: RPCContext) async -> [HealthCheck] {
@@ -38,7 +42,10 @@ package struct TaskHealth: Sendable {
             let open = try await market.latest(Self.tasksMax, on: chain).filter {
                 $0.state == .waiting || $0.state == .claimed
             }
-            return [coverage.check(open: open.map { ($0.id, $0.deposit) })]
+            let others: [TaskCoverage.Challenger] = try announcements.running.map {
+                TaskCoverage.Challenger(balance: try balance(of: $0.account, in: context), tasks: $0.tasks)
+            }
+            return [coverage.check(open: open.map { ($0.id, $0.deposit) }, besides: others)]
         } catch {
             return [
                 HealthCheck(
@@ -49,13 +56,16 @@ package struct TaskHealth: Sendable {
         }
     }
 
+    private func balance(of account: Address, in context: RPCContext) throws -> UInt256 {
+        try context.account(account, at: context.chain.headHeight)?.balance ?? 0
+    }
+
     private func coverage(_ context: RPCContext) async throws -> TaskCoverage {
         // The launcher gives all nodes of a network the same setting.
         guard node.settings.rangersChallenge != .never else { return .none }
         guard node.settings.role != .ranger else {
             let account = try RangerChallenger.account(of: node.key).address
-            let balance = try context.account(account, at: context.chain.headHeight)?.balance ?? 0
-            return .thisRanger(name: node.settings.name, balance: balance)
+            return .thisRanger(name: node.settings.name, balance: try balance(of: account, in: context))
         }
         guard let nodes = await context.network?.nodes() else { return .otherRanger }
         return nodes.contains { $0.role == "ranger" && $0.process == "running" } ? .otherRanger : .none

@@ -11,6 +11,7 @@ package enum NetworkMethod: String, CatalogMethod {
     case council_skipEmptyBlocks, council_storedFaults, council_subscribe, council_unsubscribe, council_waitForChange
     case council_branch, council_conduct, council_heightTimes, council_replacedFaults, council_stateChanges
     case council_recentHealth, council_replayStatus, council_replayedTransactions
+    case council_announceChallenger
     case debug_setHead
     case economy_contributions, economy_status
     case fork_fixNextBlock, fork_status
@@ -70,6 +71,7 @@ package enum NetworkMethod: String, CatalogMethod {
         case .testnet_savepoint, .testnet_treeRevert, .testnet_treeSnapshot: .init(.control)
         case .testnet_command, .testnet_proposeBlock: .init(.control, flags: [.notRelayed])
         // Features.
+        case .council_announceChallenger: .init(.control)
         case .channel_nodes, .economy_contributions, .economy_status, .fork_status, .gateway_log, .gateway_position,
             .gateway_status, .plasma_history, .plasma_nodes, .shard_followRoot, .shard_locate, .shard_nodes,
             .shard_slotCount, .shard_status, .subbridge_getAnchoring, .subbridge_getAnchoringPeriod,
