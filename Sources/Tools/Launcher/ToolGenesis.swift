@@ -4,6 +4,7 @@ internal import ChainClient
 internal import Configuration
 internal import Primitives
 internal import ToolProfiles
+import Validation
 
 // What the hardfork and the emulated tool add to a genesis.
 extension TestnetManifest {
@@ -18,11 +19,12 @@ extension TestnetManifest {
 
     /// A child chain has the CREATE2 deployer anyway.
     func toolContracts() throws(TestnetError) -> [GenesisAccount] {
-        guard emulation.profile.hasGenesisContracts, self.parent == nil else { return [] }
+        let ofFork: [GenesisAccount] = self.fork == nil ? [] : ForkPredeploys.accounts(under: self.hardfork)
+        guard emulation.profile.hasGenesisContracts, self.parent == nil else { return ofFork }
         // A fork has the origin's.
         let hasRequests: Bool = (self.hardfork == .prague || self.hardfork == .osaka) && self.fork == nil
         return try Self.toolContracts(deployer: !omitsCreate2Deployer, requests: hasRequests)
-            + (pinned?.environment.accounts ?? [])
+            + (pinned?.environment.accounts ?? []) + ofFork
     }
 
     static func toolContracts(deployer: Bool, requests: Bool) throws(TestnetError) -> [GenesisAccount] {

@@ -91,10 +91,29 @@ public final class ForkedState: Sendable {
         if let withOwnKeys, address == SystemAddress.accountKeys, let owner = StoredKey.owner(of: slot) {
             return try withOwnKeys.contains(owner) ? 0 : value(.keyWord(owner, index: slot.hash[31]), overlay).word
         }
+        if address == SystemAddress.beaconRoots || address == SystemAddress.history, slot >= ForkPredeploys.window {
+            return try windowWord(address, slot - ForkPredeploys.window, overlay)
+        }
         return try inheritsStorage(address, overlay) ? value(.slot(address, slot), overlay).word : 0
     }
 
-    private func inheritsStorage<Overlay: OverlayReader>(_ address: Address, _ overlay: Overlay)
+    /// What the origin knows, for the code of `ForkPredeploys`.
+    private func windowWord<Overlay: OverlayReader>(_ address: Address, _ offset: UInt256, _ overlay: Overlay)
+        throws(Overlay.Failure) -> UInt256
+    {
+        if address == SystemAddress.history {
+            guard let number = offset.asUInt64, number <= origin.pin.number else { return 0 }
+            return UInt256(try blockHash(number, in: overlay))
+        }
+        let size: UInt256 = ForkPredeploys.beaconRingSize
+        guard offset < size + size else { return 0 }
+        // An origin that is itself a fork has the older roots in its own window.
+        let timestamp: UInt256 = try value(.slot(address, offset % size), overlay).word
+        return try value(.slot(address, timestamp.isZero ? ForkPredeploys.window + offset : offset), overlay).word
+    }
+
+    /// Whether the slots that the fork has not written hold the origin's values.
+    public func inheritsStorage<Overlay: OverlayReader>(_ address: Address, _ overlay: Overlay)
         throws(Overlay.Failure) -> Bool
     {
         guard !replaced.contains(address) else { return false }

@@ -72,7 +72,7 @@ extension PinnedBlock {
             ),
             (
                 fields["parentBeaconBlockRoot"]?.word.map { !$0.isZero && !client.contains("firetower") } ?? false,
-                "Ethereum: blocks have no withdrawals, and old blobs and beacon roots are lost."
+                "Ethereum: blocks have no withdrawals, and old blobs are lost."
             ),
         ]
         return found.filter(\.0).map(\.1)
