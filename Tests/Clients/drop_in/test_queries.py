@@ -176,14 +176,18 @@ class Queries(unittest.TestCase):
                 ({"baseFee": 10 * GWEI}, "base fee"), ({"gasLimit": 30_000}, "30,000 gas")]:
             self.assertIn(cause, self.message("eth_callBundle", bundle | change))
 
-    def test_sending_can_wait_for_the_receipt_and_ignores_conditions(self):
+    def test_sending_can_wait_for_the_receipt_and_refuses_conditions(self):
         rpc, never = self.rpc, {"blockNumberMin": hex(2**64 - 1)}
-        first, second = rpc("eth_sendRawTransactionSync", signed(0)), rpc("eth_sendRawTransactionConditional", signed(1), never)
+        first = rpc("eth_sendRawTransactionSync", signed(0))
+        for conditions in never, {"knownAccounts": {STRANGER: word(1)}}, [never]:
+            self.assertEqual(rpc.answer("eth_sendRawTransactionConditional", signed(1), conditions)["error"]["code"], -32602)
+        self.assertIsNone(rpc("eth_getTransactionByHash", hashed(signed(1))))
+        second = rpc("eth_sendRawTransactionConditional", signed(1), {"knownAccounts": {}, "timestampMax": None})
         wait_until("a receipt", lambda: rpc("eth_getTransactionReceipt", second))
         for receipt in (first, rpc("eth_getTransactionReceipt", second)):
             self.assertEqual((receipt["from"], receipt["to"]), (SIGNER.address.lower(), STRANGER))
         self.assertEqual(rpc("eth_sendTransactionSync", deployment(COUNTER) | {"nonce": "0x0"})["from"], DEV0)
-        for form, *rest in (["Sync"], ["Sync", None], ["Sync", 1], ["Conditional", never]):
+        for form, *rest in (["Sync"], ["Sync", None], ["Sync", 1], ["Conditional", {}]):
             self.assertEqual(self.message("eth_sendRawTransaction" + form, "0x", *rest), "Empty transaction data")
         rpc("anvil_setAutomine", False)
         error = rpc.answer("eth_sendRawTransactionSync", signed(2), 1)["error"]

@@ -6,7 +6,7 @@ import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
-package import RPCServer
+import RPCServer
 import ToolProfiles
 
 /// The requests of anvil that geth lacks, besides the cheat codes.
@@ -26,16 +26,6 @@ func anvilMethods(_ context: RPCContext) -> [RPCMethod] {
                     writer.array(block?.block.transactions ?? []) { $0.hex($1.envelope) }
                 })
         ]
-}
-
-/// anvil's variant of the `eth_sendRawTransaction` in `table`.
-package func conditionalSendMethods(reusing table: [RPCMethod]) -> [RPCMethod] {
-    let conditions: Parameter = .optional("conditions", Parameter.Kind("object, which is ignored"))
-    return table.filter { $0.name == EthAPI.sendRawTransaction.name }.map {
-        RPCMethod(
-            AccountMethod.eth_sendRawTransactionConditional, "Alias of \($0.name).", $0.parameters + [conditions],
-            result: $0.result, $0.body)
-    }
 }
 
 private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
