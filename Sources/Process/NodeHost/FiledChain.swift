@@ -60,6 +60,10 @@ extension FiledChain {
         }
     }
 
+    package func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] {
+        try read { view throws(StorageError) in try view.entries(query) }
+    }
+
     package func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(ChainReadError) -> Answer {
@@ -149,6 +153,13 @@ extension FiledChain {
 
     package func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
         try sealedSlots(of: address, at: height, countMax: countMax)
+    }
+
+    package func inheritsStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
+        guard let fork else { return false }
+        try checkRetained(at: height)
+        return try readOverlay(at: height) { overlay throws(StorageError) in try fork.inheritsStorage(address, overlay)
+        }
     }
 
     package func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {

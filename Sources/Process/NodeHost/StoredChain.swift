@@ -45,6 +45,10 @@ struct StoredChain: FiledChain {
     var oldestState: Height { max(chain.genesis.height, readers.history.oldest) }
     var oldestReceipts: Height { chain.genesis.height == 0 ? 0 : chain.genesis.height + 1 }
     var hasLogIndex: Bool { true }
+    /// The heights up to any other genesis are empty, or an `ArchivedChain` serves them.
+    var oldestIndexed: Height {
+        fork != nil || board == nil && chain.genesis.start.stateFile != nil ? oldestReceipts : 0
+    }
 
     func forOneCall() -> StoredChain {
         var copy: StoredChain = self

@@ -69,6 +69,7 @@ struct ArchivedChain: ChainReader {
     var headHeight: Height { base.headHeight }
     var oldestState: Height { base.oldestState }
     var oldestReceipts: Height { heights.isEmpty ? base.oldestReceipts : first }
+    var oldestIndexed: Height { first }
     var hasLogIndex: Bool { base.hasLogIndex }
     var rollbacks: RollbackHistory { base.rollbacks }
     var overrideVersion: Int { base.overrideVersion }
@@ -157,6 +158,12 @@ struct ArchivedChain: ChainReader {
         return Array(found.sorted().prefix(countMax))
     }
 
+    func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] {
+        let own: [AddressEntry] = try base.entries(query)
+        guard query.heights.lowerBound <= genesis.height else { return own }
+        return query.result(among: try archive.entries(of: query.address) + own)
+    }
+
     func overrides(above height: Height) throws(ChainReadError) -> [Override] { try base.overrides(above: height) }
 
     func overrides(at height: Height) throws(ChainReadError) -> [Override] { try base.overrides(at: height) }
@@ -237,6 +244,10 @@ struct ArchivedChain: ChainReader {
         if let state = try state(at: height) { return Array(state.storage[address, default: [:]].keys) }
         return try Array(
             Set(base.slots(of: address, at: height, countMax: countMax)).union(archive.storage(of: address).keys))
+    }
+
+    func inheritsStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
+        try base.inheritsStorage(address, at: max(height, genesis.height))
     }
 
     func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {

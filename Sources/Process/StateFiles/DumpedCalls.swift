@@ -97,6 +97,11 @@ struct DumpedCalls {
 
     // MARK: Reading
 
+    /// The same for an item of `transactions`.
+    static func outermost(ofEntry entry: JSONValue) throws(JSONMismatch) -> CallTracer.Call? {
+        try outermost(of: entry["info"]?["traces"]?.array ?? [])
+    }
+
     /// Nil if the dump has no trace of the transaction.
     static func outermost(of nodes: [JSONValue]) throws(JSONMismatch) -> CallTracer.Call? {
         // A child follows its parent, and has only one.

@@ -111,6 +111,7 @@ extension StateArchive {
         }
         var (records, numbers): ([SharedRecords.Record], [String: [UInt64]]) = ([], [Key.heights: []])
         var (served, foreign): (Set<Int>, Int) = ([], 0)
+        var addresses: ArchivedAddresses = .init()
         for link in chain.links {
             let (height, bodies): (Height, Int) = (link.header.number, link.item["transactions"]?.array?.count ?? 0)
             // A newer anvil may have hashed the block again, after an older one wrote its receipts.
@@ -148,6 +149,7 @@ extension StateArchive {
                     numbers[Key.transaction(hash)] = [height, UInt64(place), UInt64(indices[place])]
                 }
             }
+            addresses.add(block) { try? DumpedCalls.outermost(ofEntry: entries[indices[$0]]) }
             served.formUnion(indices)
             foreign += block.foreignCount
         }
@@ -160,7 +162,7 @@ extension StateArchive {
             ),
             (foreign, "not in one of Ethereum's formats, and will be shown as legacy"),
         ]
-        try add(records + numbers.map { ($0.key, Self.encoded($0.value)) })
+        try add(records + numbers.map { ($0.key, Self.encoded($0.value)) } + addresses.records)
         let damage: [String] = chain.problems.prefix(1).map {
             "\(chain.problems.count.counted("block", "blocks")) cannot be read, and will be shown as empty: \($0)"
         }

@@ -27,6 +27,8 @@ package final class StateArchive: Sendable {
         /// Its height, its position in the block, and its index in `transactions`.
         static func transaction(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
         static func logs(of address: Address?) -> String { "logs \(address?.hex ?? "all")" }
+        static func entries(of address: Address) -> String { "entries \(address.hex)" }
+        static let hasAddressIndex: String = "address index"
         /// The heights of the blocks that have the blob with this versioned hash.
         static func blob(_ hash: Hash32) -> String { "blob \(hash.hex)" }
         static func state(after block: Hash32) -> String { "state \(block.hex)" }
@@ -118,7 +120,7 @@ package final class StateArchive: Sendable {
     func calls(of transaction: Hash32) throws(ChainReadError) -> CallTracer.Call? {
         guard let index = (try list(Key.transaction(transaction)) as [UInt64]).last else { return nil }
         return try decoded(Key.item(index, of: .transactions)) {
-            try DumpedCalls.outermost(of: JSONValue(dumpText: $0)["info"]?["traces"]?.array ?? [])
+            try DumpedCalls.outermost(ofEntry: JSONValue(dumpText: $0))
         } ?? nil
     }
 

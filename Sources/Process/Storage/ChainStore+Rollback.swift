@@ -139,6 +139,7 @@ extension StoreView {
 
     /// Removes the transactions and logs of the flushed blocks above `target` from their indexes.
     func deleteIndexEntries(above target: Height) throws(StorageError) {
+        if target < flushedHeight { try tables.addresses.forget(above: target) }
         var done: Height = target
         while done < flushedHeight,
             let height = try heightWithTransactions(in: done + 1...flushedHeight, isLowest: true)

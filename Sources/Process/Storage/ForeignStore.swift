@@ -131,7 +131,9 @@ public final class ForeignStore {
             Row(
                 block: block, facts: facts, receipts: receipts, senders: senders, nextCouncil: nextCouncil,
                 decision: decision))
-        state.adopt(RecentBlock(facts.height, transactions, receipts, changes, settlement))
+        var addresses: BlockAddresses = .init(at: facts.height, transactions, senders: senders, receipts: receipts)
+        addresses.add(untraced: changes.accounts)
+        state.adopt(RecentBlock(facts.height, transactions, receipts, changes, settlement, addresses.entries))
     }
 
     /// Writes what waits, and with it what its owner needs to go on from there.

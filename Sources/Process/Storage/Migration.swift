@@ -89,7 +89,10 @@ struct Migration {
                 ]
             },
             rewrite: { (database, context) throws(StorageError) in try moveAccountTrie(database, context) }),
-        Migration(version: 6, change: "adds the replay queue") { (_) throws(StorageError) in [Schema.replay] },
+        Migration(
+            version: 6, change: "adds the replay queue, and indexes transactions by address",
+            statements: { (_) throws(StorageError) in [Schema.replay, Schema.addressTransactions] },
+            rewrite: { (database, context) throws(StorageError) in try indexAddresses(database, context) }),
     ]
 
     static let oldestVersion = all.map(\.version).min() ?? Schema.version

@@ -18,6 +18,7 @@ final class RecentBlock: Sendable {
     /// Its `indexEntries`, ascending.
     let transactions: [(prefix: UInt64, position: Int)]
     let logAddresses: Set<Address>
+    let addressEntries: [AddressEntry]
     let accountTrie: TrieUpdate
     let storageTries: [StorageTrieUpdate]
 
@@ -25,12 +26,13 @@ final class RecentBlock: Sendable {
         self.init(
             block.number, block.block.transactions, block.receipts, block.storedChanges,
             Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries),
-            runLength: block.block.extension.runLength, overrides: block.block.extension.cheats.overrides)
+            block.addressEntries, runLength: block.block.extension.runLength,
+            overrides: block.block.extension.cheats.overrides)
     }
 
     init(
         _ height: Height, _ transactions: [Transaction], _ receipts: [Receipt], _ changes: StateChanges,
-        _ settlement: Settlement,
+        _ settlement: Settlement, _ addressEntries: [AddressEntry],
         runLength: UInt64 = 0, overrides: [Override] = []
     ) {
         newCode =
@@ -39,6 +41,7 @@ final class RecentBlock: Sendable {
                 guard case .code(_, let code) = entry.change, !code.isEmpty else { return nil }
                 return StateChanges.NewCode(hash: keccak256(code), code: code)
             }
+        self.addressEntries = addressEntries
         (lastHeight, logAddresses) = (height + runLength, receipts.logAddresses)
         (self.height, stateRoot, self.changes) = (height, settlement.stateRoot, changes)
         self.transactions = transactions.indexEntries.sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
@@ -57,6 +60,7 @@ final class RecentBlock: Sendable {
         return nodes + MemoryLayout<StateChanges.AccountChange>.stride * changes.accounts.count
             + MemoryLayout<StateChanges.StorageChange>.stride * changes.storage.count
             + newCode.reduce(0) { $0 + $1.code.count } + 16 * transactions.count + 32 * logAddresses.count
+            + MemoryLayout<AddressEntry>.stride * addressEntries.count
     }
 
     /// Calls `visit` for each trie node that the block wrote or, with nil, removed.

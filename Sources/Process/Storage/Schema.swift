@@ -112,6 +112,8 @@ enum Schema {
 
         \(logHeights)
 
+        \(addressTransactions)
+
         \(councils)
 
         \(eras)
@@ -236,6 +238,19 @@ enum Schema {
             address BLOB NOT NULL, -- the contract that emitted one; empty for any contract
             height INTEGER NOT NULL,
             PRIMARY KEY (address, height)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    /// Since version 7.
+    static let addressTransactions: String = """
+        CREATE TABLE address_transactions( -- The transactions that involve each account, up to meta.state_height.
+            segment INTEGER NOT NULL, -- the first height of a range of blocks; only the last range takes new rows
+            address BLOB NOT NULL,
+            height INTEGER NOT NULL,
+            position INTEGER NOT NULL, -- in the block; -1: only a trace of the block tells which transactions
+            nonce INTEGER, -- of the transaction, if the account has sent it
+            is_creation INTEGER NOT NULL, -- 1 if it has created the account as a contract
+            PRIMARY KEY (segment, address, height, position)
         ) STRICT, WITHOUT ROWID;
         """
 

@@ -1,6 +1,7 @@
 internal import EVM
 internal import Primitives
 internal import Trie
+internal import Validation
 
 /// The rows that take the file's state forward by some blocks. They can be split over any number of transactions.
 ///
@@ -21,7 +22,7 @@ final class StateFlush {
     /// The consecutive ranges of row numbers.
     private let parts: [(part: Part, rows: Range<Int>)]
 
-    private enum Part { case accounts, slots, nodes, transactions, blocks }
+    private enum Part { case accounts, slots, nodes, transactions, addresses, blocks }
 
     /// An element of one of a block's lists.
     private struct Entry<Key> {
@@ -35,6 +36,8 @@ final class StateFlush {
         block.changes.storage.map { StateStore.StorageKey(address: $0.address, slot: $0.slot) }
     }
     private lazy var transactions: [Entry<UInt64>] = sortedEntries { $0.transactions.map(\.prefix) }
+    private lazy var addresses: [AddressEntry] = blocks.flatMap(\.addressEntries).sortedByAddress()
+    private var addressSegment: Height?
     private lazy var nodeOrder: [[TrieKey: Bytes?].Index] = nodes.indices
         .map { (rank: nodes[$0].key.rank, index: $0) }.sorted { $0.rank < $1.rank }.map(\.index)
 
@@ -46,6 +49,7 @@ final class StateFlush {
             (.slots, blocks.reduce(0) { $0 + $1.changes.storage.count }),
             (.nodes, nodes.count),
             (.transactions, blocks.reduce(0) { $0 + $1.transactions.count }),
+            (.addresses, blocks.reduce(0) { $0 + $1.addressEntries.count }),
             (.blocks, blocks.reduce(0) { $0 + $1.otherRowCount }),
         ]
         var end: Int = 0
@@ -68,6 +72,7 @@ final class StateFlush {
             case .slots: try writeSlots(range)
             case .nodes: try writeNodes(range, cachedNode)
             case .transactions: try writeTransactions(range)
+            case .addresses: try writeAddresses(range)
             case .blocks: try writeCodeAndLogs(range)
             }
         }
@@ -137,6 +142,11 @@ final class StateFlush {
         }
     }
 
+    private func writeAddresses(_ range: Range<Int>) throws(StorageError) {
+        if addressSegment == nil { addressSegment = try tables.addresses.segment(forBlocksFrom: blocks[0].height) }
+        if let addressSegment { try tables.addresses.insert(addresses[range], into: addressSegment) }
+    }
+
     /// Writes them for each block whose first row is in `range`.
     private func writeCodeAndLogs(_ range: Range<Int>) throws(StorageError) {
         var row: Int = 0
@@ -151,7 +161,9 @@ final class StateFlush {
 
 extension RecentBlock {
     /// What it adds to a flush, apart from trie nodes, which blocks share.
-    var rowCount: Int { changes.accounts.count + changes.storage.count + transactions.count + otherRowCount }
+    var rowCount: Int {
+        changes.accounts.count + changes.storage.count + transactions.count + addressEntries.count + otherRowCount
+    }
 
     /// For its code and logs. At least 1, so that no flush is empty.
     fileprivate var otherRowCount: Int {

@@ -16,6 +16,7 @@ final class Tables {
     let eras: EraTable
     let replay: ReplayTable
     let logs: LogIndexTable
+    let addresses: AddressIndexTable
     let database: Database
     let path: String
 
@@ -32,6 +33,7 @@ final class Tables {
         eras = EraTable(database)
         replay = ReplayTable(database)
         logs = LogIndexTable(database)
+        addresses = AddressIndexTable(database)
     }
 }
 

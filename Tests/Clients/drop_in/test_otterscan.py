@@ -1,5 +1,6 @@
 """Tests Otterscan's methods in anvil's place."""
 
+from drop_in.state_files import WithFile
 from drop_in.tracing_cases import (
     DELEGATECALL,
     DESTRUCTOR,
@@ -13,7 +14,7 @@ from drop_in.tracing_cases import (
 )
 from support.bytecode import REVERTER
 from support.client import word
-from support.constants import CREATE2_DEPLOYER, DEV0, DEV1
+from support.constants import CREATE2_DEPLOYER, DEV0, DEV1, STRANGER
 
 TRANSFER, SELF_DESTRUCT, CREATE, CREATE2 = range(4)
 
@@ -88,3 +89,38 @@ class Otterscan(SharedNode):
                 self.assertEqual([one["hash"] for one in page["txs"]], [hashes[nonce] for nonce in nonces])
                 self.assertEqual((page["firstPage"], page["lastPage"]), (4 in nonces, 0 in nonces))
                 height = int(page["txs"][edge]["blockNumber"], 16)
+
+
+class Index(WithFile):
+    def fill(self, rpc):
+        """Returns a function that reads what the index says, and its expected result."""
+        payer = send(rpc, data=deploying("0x" + calling(STRANGER, value=1)), value="0x9")
+        paid = send(rpc, to=payer["contractAddress"])["transactionHash"]
+
+        def read(rpc):
+            pages = [rpc(f"ots_searchTransactions{direction}", STRANGER, 0, 25) for direction in ("Before", "After")]
+            return ([([one["hash"] for one in page["txs"]], page["firstPage"], page["lastPage"]) for page in pages],
+                    rpc("ots_getContractCreator", payer["contractAddress"]),
+                    [rpc("ots_getTransactionBySenderAndNonce", DEV0, nonce) for nonce in (1, 2)])
+
+        return read, ([([paid], True, True)] * 2, {"hash": payer["transactionHash"], "creator": DEV0}, [paid, None])
+
+    def test_it_outlives_a_rollback_and_a_restart(self):
+        rpc = self.start()
+        read, expected = self.fill(rpc)
+        snapshot = rpc("evm_snapshot")
+        send(rpc, to=STRANGER)
+        rpc("testnet_flushState")
+        rpc("evm_revert", snapshot)
+        self.assertEqual(read(rpc), expected)
+        self.stop()
+        rpc = self.start()
+        self.assertEqual(read(rpc), expected)
+
+    def test_it_needs_no_earlier_state(self):
+        rpc = start(self.addCleanup, "--prune-history", "16")
+        read, expected = self.fill(rpc)
+        for _ in range(20):
+            rpc("evm_mine")
+        self.assertIn("error", rpc.answer("eth_getBalance", STRANGER, "0x2"))
+        self.assertEqual(read(rpc), expected)

@@ -62,4 +62,7 @@ class OldHardforks(unittest.TestCase):
             self.assertEqual((network.wait(), network.faults()), ({}, []))
             logs = ranger("eth_getLogs", {"fromBlock": "0x0"})
             self.assertEqual([int(log["topics"][0], 16) for log in logs], [1, 2, 3, 4])
+            for nonce, log in enumerate(logs):
+                found = ranger("ots_searchTransactionsBefore", log["address"], 0, 25)["txs"]
+                self.assertEqual([(one["hash"], one["nonce"]) for one in found], [(log["transactionHash"], hex(nonce))])
             self.assertEqual(logs[2]["blockHash"], "0x1cb412281156f1618bb612f0723acea1dec3378ffef631f3e75a26bb5d4857c2")

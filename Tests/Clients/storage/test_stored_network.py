@@ -40,6 +40,14 @@ class Case(unittest.TestCase):
             for call in recordings[port]["answers"]:
                 self.assertEqual(restricted(node(call["method"], *call["params"]), call["result"]), call["result"], call["params"])
             self.assertLessEqual(set(recordings[port]["faults"]), {fault["id"] for fault in self.ranger("ranger_getFaults")})
+        self.check_index_by_address()
+
+    def check_index_by_address(self):
+        blocks = (self.ranger("eth_getBlockByNumber", hex(height), True) for height in range(1, 9))
+        for sent in (one for found in blocks for one in found["transactions"][:2]):
+            self.assertEqual(self.ranger("ots_getTransactionBySenderAndNonce", sent["from"], sent["nonce"]), sent["hash"])
+            page = self.ranger("ots_searchTransactionsAfter", sent["to"] or sent["from"], int(sent["blockNumber"], 16) - 1, 1)
+            self.assertIn(sent["hash"], [one["hash"] for one in page["txs"]])
 
     def use_channels_and_coins(self, bobs_klay=4):
         network, off_chain = self.network, stored(self.release, "off-chain.json")

@@ -42,9 +42,9 @@ import Validation
     private static let quiet = Address(Bytes(repeating: 0xb2, count: 20))
 
     /// Creations; calls; nothing; transfers without value, and an authorization; nothing.
-    private static func explorer(_ limit: (inout RPCLimits) -> Void = { _ in }) throws -> Explorer {
+    private static func explorer() throws -> Explorer {
         let sample = try SampleChain.withContracts(extraAccounts: [payer, regretful, rude])
-        return try Explorer(sample, blocks: 5, limit) { chain, index in
+        return try Explorer(sample, blocks: 5) { chain, index in
             switch index {
             case 0: return [try chain.creation(nest, from: 0, value: 5), try chain.creation(nest, from: 1, value: 5)]
             case 1:
@@ -84,7 +84,7 @@ import Validation
         let page = try await Self.explorer().answer("ots_searchTransactionsBefore", .string(Self.heir.hex), 0, 25)
         let result = try page.member("result")
         #expect(try result.member("txs").array?.map { try $0.integer("blockNumber") } == [2])
-        #expect(result["firstPage"] == true && result["lastPage"] == true && result["notice"] == nil)
+        #expect(result["firstPage"] == true && result["lastPage"] == true)
         // Otterscan reads the time of a transaction there.
         #expect(try result.member("receipts").array?.first?.integer("timestamp") ?? 0 > 1_600_000_000)
     }
@@ -98,26 +98,11 @@ import Validation
         }
     }
 
-    // MARK: Limits
-
-    @Test func `beyond the limit of blocks a search finds what changed the account, and says so`() async throws {
-        let explorer = try Self.explorer { $0.searchBlocksMax = 1 }
-        let block = try #require(try explorer.chain.block(at: 1))
-        let sender = try #require(try explorer.chain.senders(of: block).first)
-        for direction in ["Before", "After"] {
-            let found = try await explorer.answer("ots_searchTransactions\(direction)", .string(sender.hex), 0, 25)
-            let result = try found.member("result")
-            #expect(try result.member("txs").array?.map { try $0.integer("blockNumber") } == [2, 1])
-            #expect(try result.text("notice").contains("searchBlocksMax"))
-        }
-    }
-
-    @Test func `a search that takes too long says where to go on`() async throws {
-        let explorer = try Self.explorer { $0.searchTimeout = .zero }
-        let late = try await explorer.answer("ots_searchTransactionsBefore", .string(Self.heir.hex), 0, 25)
-        let message = try late.member("error").text("message")
-        #expect(message.hasPrefix("no transaction of \(Self.heir) found within 0s (searchTimeout)"))
-        #expect(message.hasSuffix("starting at block 5: continue with blockNumber 6"))
+    @Test func `a block's beneficiary is not involved in the transactions that pay it their fee`() async throws {
+        let explorer = try Self.explorer()
+        let beneficiary = try #require(try explorer.chain.block(at: 2)).header.beneficiary
+        let page = try await explorer.answer("ots_searchTransactionsBefore", .string(beneficiary.hex), 0, 25)
+        #expect(page["result"]?["txs"] == [])
     }
 
     // MARK: Transactions

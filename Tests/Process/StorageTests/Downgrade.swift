@@ -4,7 +4,7 @@ import Primitives
 
 extension Database {
     static let toVersion5 = """
-        DROP TABLE replay;
+        DROP TABLE replay; DROP TABLE address_transactions;
         DROP VIEW accounts; ALTER TABLE account_rows RENAME TO accounts;
         DROP VIEW storage; ALTER TABLE storage_rows RENAME TO storage;
         INSERT INTO trie_rows SELECT x'', path, node FROM account_trie_rows;

@@ -36,6 +36,7 @@ struct StateFlushTests {
             rows(store, "trie_nodes", "owner", "path", "node"), rows(store, "trie_segments", "id", "last", "room"),
             rows(store, "trie_deltas", "segment", "owner", "path", "height", "node"),
             rows(store, "transactions", "hash_prefix", "height"), rows(store, "log_heights", "address", "height"),
+            rows(store, "address_transactions", "segment", "address", "height", "position"),
             rows(store, "meta", "key", "value"),
         ]
     }

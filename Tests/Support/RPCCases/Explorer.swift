@@ -21,7 +21,7 @@ package struct Explorer: Sendable {
         _ limit: (inout RPCLimits) -> Void = { _ in }
     ) {
         var configuration = RPCConfiguration(port: 0, clientVersion: "Firetower/test", profile: profile)
-        (configuration.limits.searchTimeout, configuration.limits.traceTimeout) = (.seconds(300), .seconds(300))
+        configuration.limits.traceTimeout = .seconds(300)
         limit(&configuration.limits)
         self.chain = chain
         rpc = LocalRPC(configuration, chain: chain, node: node)
@@ -64,6 +64,7 @@ package struct Explorer: Sendable {
         let sender: Address
         let nonce: UInt64
         let parties: Set<Address>
+        let authorities: [Address]
     }
 
     /// All transactions whose block was executed here, oldest first.
@@ -79,7 +80,8 @@ package struct Explorer: Sendable {
                 mentions.append(
                     Mention(
                         hash: transaction.hash, sender: sender, nonce: transaction.nonce,
-                        parties: Set([sender, target] + receipt.logs.map(\.address))))
+                        parties: Set([sender, target] + receipt.logs.map(\.address)),
+                        authorities: transaction.content.authorizations.compactMap { $0.recoverAuthority() }))
             }
         }
         return mentions
@@ -91,11 +93,15 @@ package struct Explorer: Sendable {
     ) async throws -> (hashes: [String], fault: String?) {
         let method = "ots_searchTransactions" + (isForward ? "After" : "Before")
         let (first, last) = isForward ? ("lastPage", "firstPage") : ("firstPage", "lastPage")
-        var (hashes, start, isFirst) = ([String](), JSONValue.integer(0), true)
+        // If the early blocks were not executed, no page is the oldest, and a search cannot reach them.
+        let isWhole: Bool = chain.oldestState == 0
+        var hashes: [String] = []
+        var start: JSONValue = .integer(isForward ? Int(chain.oldestState) : 0)
+        var isFirst: Bool = isWhole || !isForward
         while true {
             let page = try await answer(method, .string(account.hex), start, .integer(size))
             guard let result = page["result"], let found = result["txs"]?.array else {
-                return (hashes, "\(method) of \(account): \(page)")
+                return (hashes, isWhole || isForward ? "\(method) of \(account): \(page)" : nil)
             }
             let new = found.compactMap { $0["hash"]?.string }
             let receipts = result["receipts"]?.array?.compactMap { $0["transactionHash"]?.string }
@@ -104,7 +110,7 @@ package struct Explorer: Sendable {
             }
             hashes = isForward ? new + hashes : hashes + new
             if result[last] == true { return (hashes, nil) }
-            guard new.count >= size, let edge = isForward ? found.first : found.last,
+            guard new.count >= size || !isWhole, let edge = isForward ? found.first : found.last,
                 let height = edge["blockNumber"]
             else { return (hashes, "\(method) of \(account) gives \(new.count) and says that there are more") }
             (start, isFirst) = (height, false)
@@ -133,7 +139,7 @@ package struct Explorer: Sendable {
             for place in Set(order).subtracting(wanted) {
                 let trace = try await answer("ots_traceTransaction", .string(mentions[place].hash.hex))["result"]
                 let ends = trace?.array?.flatMap { [$0["from"], $0["to"]] } ?? []
-                if !ends.contains(.string(account.hex)) {
+                if !ends.contains(.string(account.hex)), !mentions[place].authorities.contains(account) {
                     differences.append("\(account) is not in \(mentions[place])")
                 }
             }

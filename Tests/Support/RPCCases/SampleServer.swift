@@ -23,6 +23,7 @@ struct SampleReader: ChainReader {
     /// After each block.
     let ledgers: [MemoryLedger]
     let accounts: [Address]
+    private(set) var addressEntries: [AddressEntry] = []
 
     /// Six blocks of random calls and transfers.
     init() throws {
@@ -44,6 +45,7 @@ struct SampleReader: ChainReader {
             try chain.append(block)
             receipts.append(block.receipts)
             senders.append(block.senders)
+            addressEntries += block.addressEntries
             ledgers.append(chain.ledger)
         }
         (genesis, blocks, certificates) = (chain.genesis, chain.blocks, chain.certificates)
@@ -74,6 +76,7 @@ struct SampleReader: ChainReader {
     func certificate(at height: Height) -> CommitCertificate? { at(height, certificates) ?? nil }
     func receipts(at height: Height) -> [Receipt]? { at(height, receiptLists) }
     func senders(of block: EthereumBlock) -> [Address] { at(block.header.number, senderLists) ?? [] }
+    func entries(_ query: AddressQuery) -> [AddressEntry] { query.result(among: addressEntries) }
 
     func location(ofTransaction hash: Hash32) -> TransactionLocation? {
         for block in blocks {

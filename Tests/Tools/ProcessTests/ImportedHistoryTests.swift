@@ -29,14 +29,15 @@ struct ImportedHistoryTests {
         #expect(try await Self.explorer(state: state).differences(pageSize: 4) == [])
     }
 
-    @Test func `a search says what it cannot know`() async throws {
+    @Test func `a search fails where it reaches blocks that were not executed`() async throws {
         let explorer = try Self.explorer(state: "state_after_block_41.json.gz")
         let block = try #require(try explorer.chain.block(at: 42))
         let sender = try #require(try explorer.chain.senders(of: block).first)
-        let page = try await explorer.answer("ots_searchTransactionsAfter", .string(sender.hex), "0x0", "0x19")
-        #expect(page["result"]?["notice"] == "blocks up to 41 were not searched: their history is not available")
-        let old = try await explorer.answer("ots_getTransactionBySenderAndNonce", .string(sender.hex), "0x0")["error"]
-        #expect(
-            old?["message"] == "that happened in block 41 or earlier, and the state of those blocks is not available")
+        let account: JSONValue = .string(sender.hex)
+        #expect(try await explorer.answer("ots_searchTransactionsAfter", account, "0x0", "0x19")["error"] != nil)
+        let page = try await explorer.answer("ots_searchTransactionsBefore", account, "0x0", "0x3e8")["result"]
+        #expect(page?["txs"]?.array?.last?["blockNumber"] == "0x2a" && page?["lastPage"] == false)
+        #expect(try await explorer.answer("ots_searchTransactionsBefore", account, "0x2a", "0x19")["error"] != nil)
+        #expect(try await explorer.answer("ots_getTransactionBySenderAndNonce", account, "0x0")["error"] != nil)
     }
 }

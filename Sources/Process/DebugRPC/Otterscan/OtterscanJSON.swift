@@ -93,10 +93,6 @@ extension JSONWriter {
         bool(search.hasNewest)
         name("lastPage")
         bool(search.hasOldest)
-        if let notice = search.notice {
-            name("notice")
-            string(notice)
-        }
         endObject()
     }
 

@@ -137,7 +137,7 @@ private func searchMethod(
     RPCMethod(
         name, summary,
         [.required("address", .address), .required("blockNumber", .count), .required("pageSize", .count)],
-        result: "object: txs, receipts, firstPage, lastPage, notice",
+        result: "object: txs, receipts, firstPage, lastPage",
         .reading { arguments, writer throws(RPCError) in
             let (address, height) = (try arguments.address(0), Height(try arguments.read(1, countArgument)))
             let pageSize = try arguments.pageSize(2, context.limits)

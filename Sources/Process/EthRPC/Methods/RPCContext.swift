@@ -33,7 +33,7 @@ package final class RPCContext: ChainQueries {
     package var signers: SignerMemo { configuration.signers }
     package var cheatCodes: CheatCodeSettings { configuration.cheatCodes }
     let pending: PendingBlocks
-    let activities: BlockActivityCache = BlockActivityCache()
+    let blockTips: BlockTipCache = BlockTipCache()
     package let subscriptions: Subscriptions<Topic>
     package let largeAnswers: LargeAnswers
     /// Whether there are verdicts about blocks of a network that others run.

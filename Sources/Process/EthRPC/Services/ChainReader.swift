@@ -4,6 +4,7 @@ import EVM
 public import EthereumChain
 public import Primitives
 public import RPCServer
+public import Validation
 
 /// Where a transaction was included.
 public struct TransactionLocation: Sendable {
@@ -75,6 +76,12 @@ public protocol ChainReader: StateHistory {
     func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int) throws(ChainReadError)
         -> [Height]
 
+    /// The first block that the index by address covers.
+    var oldestIndexed: Height { get }
+
+    /// Reads the index by address.
+    func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry]
+
     /// How often the chain has gone back since this node started. From memory, as `headHeight`.
     var rollbacks: RollbackHistory { get }
 
@@ -129,6 +136,9 @@ public protocol ChainReader: StateHistory {
     ///
     /// - Throws: `.notRetained` where there are more than `countMax`.
     func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256]
+
+    /// Whether the account has the storage of a fork's origin besides its `slots`.
+    func inheritsStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool
 
     /// Every account that may exist in the state at `height`, each once, in no order.
     ///
@@ -206,6 +216,14 @@ extension ChainReader {
     {
         throw .notRetained("this chain has no log index")
     }
+
+    public var oldestIndexed: Height { oldestReceipts }
+
+    public func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] {
+        throw .notRetained("this chain has no index by address")
+    }
+
+    public func inheritsStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool { false }
 
     /// What a reader says that knows slots only by their numbers.
     public func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {

@@ -7,7 +7,7 @@ import { systemContracts } from "./contracts.js";
 import { drawAccountKey, drawArguments } from "./decoded.js";
 import { card, copyable, el, facts, heading, hint, link, separated, table } from "./dom.js";
 import { extensions, register } from "./extensions.js";
-import { exactKlay, grouped, hex, isAddress, klay, now, number, plural, sentence, signedKlay } from "./format.js";
+import { exactKlay, grouped, hex, isAddress, klay, now, number, plural, signedKlay } from "./format.js";
 import { accountLink, blockLink, knownName, nodeLink, transactionLink } from "./names.js";
 import { isRejected, network, nodeWithAddress } from "./network.js";
 import { drawOtherBalances } from "./other-chains.js";
@@ -168,7 +168,6 @@ async function readTransactions(address, upper) {
     omitted: all.length - listedMax,
     oldest: number(all.at(-1)?.blockNumber),
     isLast: page.lastPage,
-    notice: page.notice,
   };
 }
 
@@ -179,10 +178,9 @@ function drawTransactions(address, upper) {
   return card(
     "transactions",
     ["Transactions", upper !== null && el("small", {}, `up to block ${grouped(upper)}`)],
-    whenLoaded(entry, ({ listed, omitted, oldest, isLast, notice }) => [
+    whenLoaded(entry, ({ listed, omitted, oldest, isLast }) => [
       transactionTable(listed),
       omitted > 0 && hint(`and ${grouped(omitted)} more in block `, blockLink(oldest)),
-      notice && hint(sentence(notice)),
       el(
         "nav",
         { class: "pager", "aria-label": "Pages" },

@@ -105,11 +105,6 @@ public struct RPCLimits: Sendable {
     public var traceSelectorsMax = 10_000
     /// Blocks that one eth_getLogs looks at.
     public var logBlocksMax: UInt64 = 100_000
-    /// Blocks that one ots_searchTransactions* reads one after the other, not counting empty ones. Beyond them
-    /// it reads those that changed the nonce, balance or code of the account, however far away they are.
-    public var searchBlocksMax = 20_000
-    /// For one ots_searchTransactions*, which then says how far it has come. Half of it is for blocks one after the other.
-    public var searchTimeout = Duration.seconds(5)
     /// Transactions of one page that Otterscan asks for.
     public var pageTransactionsMax = 1_000
     /// Logs that one eth_getLogs over several blocks gives, and one eth_getFilterChanges before the next goes on behind them.

@@ -23,5 +23,6 @@ struct UnexecutedChain: FiledChain {
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? { throw Self.refusal }
     func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate? { nil }
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? { throw Self.refusal }
+    func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] { throw Self.refusal }
     func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? { throw Self.refusal }
 }

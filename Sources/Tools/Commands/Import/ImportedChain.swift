@@ -23,6 +23,7 @@ final class ImportedChain: Sendable {
     private let receipts: [[Receipt]]
     private let senders: [[Address]]
     private let archive: EthereumArchive
+    private let addressEntries: [Address: [AddressEntry]]
 
     /// Replays the chain.
     ///
@@ -52,6 +53,7 @@ final class ImportedChain: Sendable {
         var archive = EthereumArchive(holding: accounts, after: blocks[...Int(first)].map(\.hash))
         var receipts: [[Receipt]] = []
         var senders: [[Address]] = []
+        var entries: [AddressEntry] = []
         for block in blocks.dropFirst(Int(first) + 1) {
             let result = try ImportedChain.replay(
                 block, by: genesis.seals?.proposer(of: block.header), after: blocks[Int(block.header.number) - 1],
@@ -59,7 +61,12 @@ final class ImportedChain: Sendable {
             archive.append(result, hash: block.hash)
             receipts.append(result.receipts)
             senders.append(result.senders)
+            var addresses: BlockAddresses = .init(
+                at: block.header.number, block.transactions, senders: result.senders, receipts: result.receipts)
+            addresses.add(untraced: result.changes.accounts)
+            entries += addresses.entries
         }
+        addressEntries = Dictionary(grouping: entries, by: \.address)
         (self.archive, self.receipts, self.senders) = (archive, receipts, senders)
     }
 
@@ -150,6 +157,10 @@ extension ImportedChain: ChainReader {
     }
 
     func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? { locations[hash] }
+
+    func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] {
+        query.result(among: addressEntries[query.address] ?? [])
+    }
 
     func account(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
         let state = try state(at: height)

@@ -13,17 +13,14 @@ extension ShardRouter {
     func searchTransactions(of account: Address, before height: Int, pageSize: Int) async throws(RPCError) -> JSONValue
     {
         let (blocks, retained): ([RouterBlock], Height) = try await indexed { ($0.blocks, $0.firstRetained) }
-        let deadline: ContinuousClock.Instant = .now + feed.limits.searchTimeout
+        let deadline: ContinuousClock.Instant = .now + feed.limits.callTimeout
         var rest: ArraySlice<RouterBlock> = blocks.prefix(height == 0 ? blocks.count : height)
-        var page: [String: JSONValue] = ["firstPage": .bool(rest.count == blocks.count)]
+        let page: [String: JSONValue] = ["firstPage": .bool(rest.count == blocks.count)]
         var (found, foundReceipts): ([JSONValue], [JSONValue]) = ([], [])
-        if retained > 0 { page["notice"] = .string("the router has no transactions from before block \(retained)") }
-        while let block = rest.last {
+        while rest.count > retained, let block = rest.last {
             guard .now < deadline else {
-                let notice: String = "the search timed out: continue with blockNumber \(rest.count)"
-                guard !found.isEmpty else { throw .server(notice) }
-                page["notice"] = .string(notice)
-                break
+                guard found.isEmpty else { break }
+                throw .server("the search timed out: continue with blockNumber \(rest.count)")
             }
             let matches: [Int] = try await positions(of: account, in: block)
             if !matches.isEmpty {
@@ -33,6 +30,9 @@ extension ShardRouter {
                 foundReceipts += try await receipts(matches, of: block).reversed().map { $0.setting(time) }
             }
             rest = rest.dropLast()
+        }
+        guard rest.isEmpty || !found.isEmpty else {
+            throw .server("the router has no transactions from before block \(retained): ask the shards")
         }
         return JSONValue.object(page).setting([
             "txs": .array(found), "receipts": .array(foundReceipts), "lastPage": .bool(rest.isEmpty),
