@@ -20,6 +20,7 @@ PIN, START, GWEI = 12, 1_720_000_000, 10**9
 COIN, REVERTER, PROBE, HOLDER, NEWCOMER = ("0x" + byte * 20 for byte in ("c1", "c2", "c3", "a1", "a2"))
 ARB_SYS = {"to": f"0x{0x64:040x}", "data": "0xa3b1b31d"}
 BEACON_ROOTS = "0x000f3df6d732807ef1319fb7b8bb8522d0beac02"
+HISTORY = "0x0000f90827f1c53a10cb7a02335b175320002935"
 # What a free plan serves.
 BASIC = {
     "eth_chainId", "eth_blockNumber", "eth_getBlockByNumber", "eth_getBlockByHash", "eth_getTransactionByHash", "eth_getLogs",
@@ -156,8 +157,50 @@ class Running(WithForks):
         left = int(before["balance"], 16) - int(receipt["gasUsed"], 16) * int(receipt["effectiveGasPrice"], 16)
         self.assertEqual(rpc("eth_getAccount", DEV0, "latest"), before | {"balance": hex(left), "nonce": hex(PIN + 1)})
         self.assertEqual(rpc("eth_getAccount", DEV0, hex(PIN)), before)
-        self.assertNotEqual(rpc("eth_getAccount", CONTRACT, "latest"), origin("eth_getAccount", CONTRACT, "latest"))
+        self.assertIn("error", rpc.answer("eth_getAccount", CONTRACT, "latest"))
         self.assert_same(rpc, ("eth_getAccountInfo", HOLDER, hex(PIN + 1)), ("eth_getAccountInfo", DEV0, "0x2"))
+
+    def test_state_is_listed_completely_or_not_at_all(self):
+        rpc = self.rpc
+        self.assertEqual(rpc("klay_getAccount", CONTRACT, "latest")["account"]["storageRoot"], origin("eth_getAccount", CONTRACT, hex(PIN))["storageRoot"])
+        rpc("anvil_setCode", STRANGER, STORE)
+        for number in range(1, PIN + 1):
+            rpc("anvil_setStorageAt", STRANGER, hex(number), word(number + 10))
+        self.assertEqual(rpc("eth_getAccount", STRANGER, "latest"), origin("eth_getAccount", CONTRACT, hex(PIN)))
+        rpc("anvil_mine", 2)
+        self.assertEqual(len(rpc("debug_storageRangeAt", "latest", 0, STRANGER, word(0), 99)["storage"]), PIN)
+        self.assertIn("error", rpc.answer("debug_storageRangeAt", "latest", 0, CONTRACT, word(0), 99))
+        self.assertIn("error", rpc.answer("debug_getBalances", "latest"))
+
+    def test_a_search_fails_where_it_reaches_the_origins_blocks(self):
+        rpc = self.rpc
+        sent = store(rpc, 1, 5)["transactionHash"]
+        page = rpc("ots_searchTransactionsBefore", DEV0, 0, 25)
+        self.assertEqual(([one["hash"] for one in page["txs"]], page["lastPage"]), ([sent], False))
+        self.assertEqual(rpc("ots_searchTransactionsAfter", DEV0, PIN, 25), page)
+        self.assertEqual([rpc("ots_getTransactionBySenderAndNonce", DEV0, nonce) for nonce in (PIN, PIN + 1)], [sent, None])
+        for request in [("ots_searchTransactionsBefore", DEV0, PIN + 1, 25), ("ots_searchTransactionsAfter", DEV0, 0, 25),
+                        ("ots_getTransactionBySenderAndNonce", DEV0, 0), ("ots_getContractCreator", CONTRACT)]:
+            self.assertIn("error", rpc.answer(*request))
+
+    def test_beacon_roots_and_block_hashes_include_the_origins(self):
+        def ask(node, contract, number):
+            answer = node.answer("eth_call", {"to": contract, "data": word(number)}, "latest")
+            return answer.get("result") or answer["error"]["code"]
+
+        roots, chain = {}, [origin]
+        for root in word(7), word(8):
+            chain.append(self.start("-f", chain[-1].url, "--fork-block-number", PIN + len(roots), "--no-storage-caching"))
+            time = START + 2000 + len(roots)
+            chain[-1]("anvil_setNextBlockParentBeaconBlockRoot", root)
+            chain[-1]("evm_mine", time)
+            roots[time] = root
+        rpc = chain[-1]
+        expected = roots | {int(block(origin, hex(PIN))["timestamp"], 16): word(0), START + 3000: 3}
+        self.assertEqual({time: ask(rpc, BEACON_ROOTS, time) for time in expected}, expected)
+        heights = [1, PIN, PIN + 1]
+        self.assertEqual([ask(rpc, HISTORY, height) for height in heights], [block(rpc, hex(height))["hash"] for height in heights])
+        self.assertEqual(ask(rpc, HISTORY, PIN + 9), 3)
 
     def test_cheat_codes_change_the_origins_accounts_from_now_on(self):
         rpc = self.rpc

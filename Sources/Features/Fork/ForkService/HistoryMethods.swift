@@ -16,8 +16,6 @@ private enum Subject {
     case state(Int)
     /// The state after the block in argument 1, or within it if argument 2 has `txIndex`.
     case tracedCall
-    /// An account and its storage root after the block in argument 1.
-    case account
     /// A Merkle proof against the block in this argument.
     case proof(Int)
     /// The transaction in argument 0.
@@ -48,7 +46,7 @@ private enum Subject {
         switch (method.originalName, subject) {
         // Klaytn's accounts have a form of their own.
         case (EthMethod.eth_getAccount.rawValue, _):
-            self = method.name == method.originalName ? .account : isNative ? .state(1) : .proof(1)
+            self = method.name == method.originalName || isNative ? .state(1) : .proof(1)
         case (EthMethod.eth_getProof.rawValue, .state(let index, _)): self = .proof(index)
         case (EthMethod.eth_feeHistory.rawValue, _): self = .fees
         case (DebugMethod.debug_traceCall.rawValue, _): self = .tracedCall
@@ -144,7 +142,6 @@ private struct HistoryRoute: Sendable {
 
     func result(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
         switch subject {
-        case .account: return try await account(arguments)
         case .senderHash: if try context.sealed(arguments.hash(0), as: \.senderHash) != nil { return nil }
         case .transaction: break
         default: return try blockResult(arguments)
@@ -177,7 +174,6 @@ private struct HistoryRoute: Sendable {
         switch subject {
         case .block: return try forward(arguments, blockAt: 0, includingPin: true)
         case .state(let index): return try forward(arguments, blockAt: index, includingPin: false)
-        case .account: return try forward(arguments, blockAt: 1, includingPin: false)
         case .tracedCall:
             return try forward(arguments, blockAt: 1, includingPin: arguments[2]?["txIndex"]?.isNull == false)
         case .proof(let index):
@@ -196,14 +192,6 @@ private struct HistoryRoute: Sendable {
             throw .server("block \(height) is the origin's: use eth_getBlockByNumber")
         case .transaction, .senderHash, .fees: return nil
         }
-    }
-
-    private func account(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
-        if let earlier = try blockResult(arguments) { return earlier }
-        guard let origin = context.origin as? NodeOrigin else { return nil }
-        let block: BlockReference = try arguments.blockOrHash(1)
-        let view: RPCContext = try await context.at(block)
-        return try view.forkedAccount(arguments.address(0), at: view.stateHeight(block), of: origin)
     }
 
     private func forward(_ arguments: Arguments, blockAt index: Int, includingPin: Bool) throws(RPCError) -> JSONValue?

@@ -38,8 +38,6 @@ func fixedBlockMethod(_ context: RPCContext) -> RPCMethod {
 extension RPCContext {
     /// Executing a full block, without the time spent fetching.
     private static var rehearsalTimeout: Duration { .seconds(60) }
-    /// The most written slots of which `eth_getAccount` computes a root.
-    private static var writtenSlotsMax: Int { 100_000 }
 
     /// Executes the next block to fill the cache, because a proposer leaves out what it cannot fetch at once.
     fileprivate func rehearse(_ sent: [SentTransaction], after head: LoadedBlock) async throws(RPCError) {
@@ -62,44 +60,19 @@ extension RPCContext {
             "transaction \(omitted.transaction.hash) has a wrong nonce, cannot be paid for, or exceeds the block's gas limit"
         )
     }
-
-    /// `eth_getAccount` in the state of a fork, which has no complete storage tries. A contract that is as the origin
-    /// has it gets the origin's storage root. Any other account gets the root of the slots that the fork has changed.
-    func forkedAccount(_ address: Address, at height: Height, of origin: NodeOrigin) throws(RPCError) -> JSONValue {
-        let account: Account = try account(address, at: height) ?? Account()
-        let written: [GenesisAccount.StorageSlot] = try reading { () throws(ChainReadError) in
-            try chain.slots(of: address, at: height, countMax: Self.writtenSlotsMax).map {
-                slot throws(ChainReadError) in
-                .init(slot: slot, value: try chain.storage(address, slot, at: height))
-            }
-        }
-        var root: JSONValue = .string(
-            GenesisAccount(address: address, storage: written.filter { !$0.value.isZero }).leaf.storageRoot.hex)
-        if written.isEmpty, account.hasCode, try origin.hasContract(address) {
-            let request: RawRequest = .init(
-                Self.accountMethod, .string(address.hex), .quantity(origin.lastBlock.number))
-            guard
-                let found = try origin.resultOrDerived(of: request, about: .height(origin.lastBlock.number))[
-                    "storageRoot"]
-            else {
-                throw .server("the origin has returned no storage root for \(address)")
-            }
-            root = found
-        }
-        return [
-            "balance": .string(account.balance.quantity), "nonce": .quantity(account.nonce),
-            "codeHash": .string(account.codeHash.hex), "storageRoot": root,
-        ]
-    }
-
-    static var accountMethod: String { "eth_getAccount" }
 }
 
 extension NodeOrigin {
-    fileprivate func hasContract(_ address: Address) throws(RPCError) -> Bool {
-        do { return try source(for: .client).value(of: .account(address)).account.hasCode } catch {
-            throw .server(error.description)
+    func storageRoot(of address: Address) throws(RPCError) -> Hash32 {
+        let request: RawRequest = .init(
+            EthMethod.eth_getAccount.rawValue, .string(address.hex), .quantity(lastBlock.number))
+        let account: JSONValue = try resultOrDerived(of: request, about: .height(lastBlock.number))
+        // A state file may have added an account that the origin lacks. Kaia nests the fields.
+        guard !account.isNull else { return Header.emptyTrieRoot }
+        guard let root = (account["account"] ?? account)["storageRoot"]?.word else {
+            throw .server("the origin has returned no storage root for \(address)")
         }
+        return root.hash
     }
 
     /// Throws unless the client's URL can take the place of the origin's.

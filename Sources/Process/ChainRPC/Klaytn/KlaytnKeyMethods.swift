@@ -98,10 +98,10 @@ extension RPCContext {
 
     fileprivate func write(account address: Address, at height: Height, to writer: inout JSONWriter) throws(RPCError) {
         guard let (account, key, isContract) = try keyedAccount(address, at: height) else { return writer.null() }
-        let root: Hash32? = try reading { () throws(ChainReadError) in
-            guard try chain.hasStorage(address, at: height) else { return nil }
-            return try chain.proof(of: address, slots: [], at: height).leaf?.storageRoot
-        }
+        let hasStorage: Bool = try reading { () throws(ChainReadError) in try chain.hasStorage(address, at: height) }
+        // The storage that a contract has from a fork's origin is not in the store.
+        let mayHaveStorage: Bool = hasStorage || origin != nil && account.hasCode
+        let root: Hash32 = try mayHaveStorage ? storageRoot(of: address, at: height) : Header.emptyTrieRoot
         writer.beginObject()
         writer.name("accType")
         writer.number(isContract ? 2 : 1)
@@ -116,7 +116,7 @@ extension RPCContext {
             writer.name("key")
             writer.accountKey(key)
             writer.name("storageRoot")
-            writer.hex(root ?? Header.emptyTrieRoot)
+            writer.hex(root)
             writer.name("codeHash")
             writer.string(Data(account.codeHash.bytes).base64EncodedString())
             writer.name("codeFormat")

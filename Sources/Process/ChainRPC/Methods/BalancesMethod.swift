@@ -13,6 +13,7 @@ func balancesMethod(_ context: RPCContext) -> RPCMethod {
     RPCMethod(
         DebugAPI.balances.description,
         .reading { arguments, writer throws(RPCError) in
+            guard context.origin == nil else { throw .server("the accounts of a fork cannot be listed") }
             let height = try context.stateHeight(arguments.parameters(of: DebugAPI.balances) ?? .latest)
             // The sum must be the supply of that block, which pending cheat codes are not part of yet.
             let chain = context.chain.withoutOverrides.forOneCall()

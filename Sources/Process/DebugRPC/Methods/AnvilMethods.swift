@@ -55,12 +55,9 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
     return [
         method(EthMethod.eth_getAccount, "Returns an account's balance, nonce, codeHash and storageRoot.") {
             context, address, account, height throws(RPCError) in
-            let root: Hash32? = try reading { () throws(ChainReadError) in
-                try context.chain.proof(of: address, slots: [], at: height).leaf?.storageRoot
-            }
-            return [
+            [
                 .init("codeHash", .string(account.codeHash.hex)),
-                .init("storageRoot", .string((root ?? Header.emptyTrieRoot).hex)),
+                .init("storageRoot", .string(try context.storageRoot(of: address, at: height).hex)),
             ]
         },
         method(EthMethod.eth_getAccountInfo, "Returns an account's balance, nonce and code.") {

@@ -50,6 +50,10 @@ extension RPCContext {
         guard index < max(count, 1) else {
             throw .server("transaction index \(index) out of range for block \(block.block.hash)")
         }
+        guard try inheritedStorageRoot(of: range.address, at: block.header.number - 1) == nil else {
+            throw .server(
+                "a fork cannot list the storage that \(range.address) has from the origin: use eth_getStorageAt")
+        }
         let stored: SlotOrder = try cache.slots(of: range.address, before: block, rollbackCount: rollbackCount)
         var replay = try replay(block)
         try tracing { () throws(CallError) in _ = try replay.run(first: index) }

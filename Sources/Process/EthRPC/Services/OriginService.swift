@@ -14,6 +14,8 @@ package protocol OriginService: ChainHistory, RemoteState {
     var name: String { get }
     /// Grows while any node fetches.
     var fetchCount: UInt64 { get }
+    /// The root of an account's storage at the pinned block.
+    func storageRoot(of address: Address) throws(RPCError) -> Hash32
     /// Fetches those that are not cached, at the same time.
     func fetch(_ keys: [OriginKey]) throws(OriginUnavailable)
 }
