@@ -169,6 +169,11 @@ public struct QBFT: Sendable {
     /// Whether a block of this height is being built or voted on.
     public var isUnderWay: Bool { round > 0 || isDecided || accepted != nil || pending != nil || proposingRound != nil }
 
+    /// The highest height for which the vote log has a vote of this validator, unless that height is over. Otherwise 0.
+    public var lastVotedHeight: Height {
+        restored.reduce(voter.votes(in: voter.highestRound).isEmpty ? 0 : height) { max($0, $1.height) }
+    }
+
     /// Takes back `blockIsDue`: the block is due after `patience` instead.
     public mutating func postpone(by patience: Duration) -> [Action] {
         precondition(!isUnderWay, "a block that was proposed cannot be postponed")

@@ -158,7 +158,7 @@ package struct VotingSet: Hashable, Sendable {
 
     func hasQuorum(among nodes: Set<Address>) -> Bool { members.count(where: nodes.contains) >= quorum }
 
-    func hasQuorum(without nodes: Set<Address>) -> Bool { members.count { !nodes.contains($0) } >= quorum }
+    package func hasQuorum(without nodes: Set<Address>) -> Bool { members.count { !nodes.contains($0) } >= quorum }
 }
 
 /// Whether injected faults make a link useless for barriers, which may need several messages over it before their timeout.

@@ -14,6 +14,12 @@ public enum Action: Sendable {
     case sendOnceStored(Message, to: PeerNumber)
     /// Show these new pending overrides to clients, and keep them for a restart.
     case keepOverrides([Override])
+    /// The overrides or drops with these ids are void or refused. Stop showing and keeping them.
+    case discardOverrides(Set<UInt64>)
+    /// Keep these for a restart.
+    case keepDrops([TransactionDrop])
+    /// As `sendOnceStored`, and only once the drops are on the medium too.
+    case sendOnceSynced(Message, to: PeerNumber)
     case connect(endpoint: String)
     case disconnect(PeerNumber, because: String)
     /// Decode, recover, read the sender's account; answer with `.admitted`.

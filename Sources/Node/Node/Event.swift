@@ -67,8 +67,8 @@ public enum Event: Sendable {
     case linksAwaited([String])
     /// The host has found that this peer's process is paused.
     case peerPaused(Address)
-    /// A cheat code removes these transactions from the pool.
-    case dropped([Hash32])
+    /// Drops from a client or from the disk. All peers are asked to confirm.
+    case dropped([TransactionDrop])
     /// While true, automine starts no block for the pool, and peers are not told of new transactions. Transactions that
     /// are sent at the same time then share a block.
     case coalescing(Bool)

@@ -39,10 +39,12 @@ public indirect enum Message: Sendable, Hashable {
     /// What is said on this connection from here on belongs to that era.
     case decisions([Decision], areAll: Bool)
     case getDecisions
-    /// Only on chains with overrides.
+    /// Only on development chains.
     case overrides(OverrideBatch)
     /// Confirms the batch with this serial. The height is that of the latest block that was sealed or under way then.
     case overridesReceived(serial: UInt64, height: Height)
+    /// Answers a batch of a peer that has not proven the token, with the ids that the sender of this message lacks.
+    case overridesRefused([UInt64])
     case evidence(EvidenceMessage)
     /// Only on chains with blobs.
     case sidecars(SidecarMessage)
@@ -148,6 +150,7 @@ extension Message {
         case .getHeaders: 28
         case .headers: 29
         case .replay: 30
+        case .overridesRefused: 31
         }
     }
 
@@ -198,6 +201,7 @@ extension Message {
         case .tokenProof(let proof): list.append(proof)
         case .position(let json): list.append(json)
         case .overrides(let batch): list.append(batch)
+        case .overridesRefused(let ids): list.append(list: ids)
         case .overridesReceived(let first, let second), .snapshotHold(let first, let second),
             .injectionRetry(let first, let second):
             list.append(first)
@@ -273,6 +277,7 @@ extension Message {
         case 28: .getHeaders(try heights(from: &list))
         case 29: .headers(try list.array(of: CertifiedHeader.self, max: headersMax))
         case 30: .replay(try ReplayMessage(from: &list))
+        case 31: .overridesRefused(try list.array(of: UInt64.self, max: BlockCheats.overridesMax))
         default: nil
         }
     }

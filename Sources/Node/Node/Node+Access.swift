@@ -38,13 +38,12 @@ extension Node {
         // Their handlers accept them only from validators, with or without a token.
         case .proposal, .vote, .roundChange, .evidence(.attestation), .evidence(.unannouncedOverride),
             .evidence(.unrequestedOverride),
-            .admission(.report):
+            .admission(.report), .overridesRefused:
             true
         // The host removes those with a `TransactionPrivilege` when it has recovered their signers.
         case .transactions: true
-        // Every node repeats the pending overrides until its peers confirm them. Known ids have no effect.
-        case .overrides(let batch):
-            batch.overrides.allSatisfy { overrides.isPending($0.id) || overrides.height(of: $0.id) != nil }
+        // Every node repeats its log until its peers confirm it. Known ids have no effect, except to lift a drop.
+        case .overrides(let batch): overrides.unknownIDs(in: batch).isEmpty
         // An access list must match its block. Over a link, a position request pauses nothing.
         case .accessList, .position: true
         // Their handler asks only trusted peers for a batch, and takes none unasked.
@@ -71,7 +70,11 @@ extension Node {
     mutating func authorize(_ number: PeerNumber) { table.update(number) { $0.isAuthorized = true } }
 
     /// The peer stays connected, because it is usually an honest ranger whose own client has used a cheat code.
-    mutating func noteRefusal(of peer: Peer) {
+    mutating func refuse(_ message: Message, of peer: Peer) {
+        if case .overrides(let batch) = message {
+            let ids: [UInt64] = Array(overrides.unknownIDs(in: batch).prefix(BlockCheats.overridesMax))
+            send(.overridesRefused(ids), to: [peer.number])
+        }
         guard !peer.wasRefused else { return }
         table.update(peer.number) { $0.wasRefused = true }
         note(.remark("ignoring the cheat codes of \(peer.name) (\(peer.address)), which has not proven the rpcToken"))

@@ -78,7 +78,9 @@ extension Node {
     }
 
     private mutating func execute(_ candidate: QBFT.Candidate) {
-        if let why = objection(to: candidate.block) ?? objection(toOrderOf: candidate) {
+        if let why = objection(to: candidate.block) ?? objection(toOrderOf: candidate)
+            ?? objection(toDropsIn: candidate)
+        {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
         if let proposal = buffer.proposal(of: candidate.hash), proposal.block == candidate.block {
@@ -208,7 +210,9 @@ extension Node {
 
     /// Says `message` to the validators, and its vote to the rangers.
     private mutating func say(_ message: ConsensusMessage) {
-        if case .proposal(let proposal) = message, !proposal.block.extension.cheats.overrides.allSatisfy(\.isMining) {
+        if case .proposal(let proposal) = message,
+            !overrides.drops.isEmpty || !proposal.block.extension.cheats.overrides.allSatisfy(\.isMining)
+        {
             announceOverrides()
         }
         if case .proposal(let proposal) = message { attestBlobs(of: proposal) }
@@ -261,7 +265,8 @@ extension Node {
         tail = ChainHead(validated.block, certificate: certificate)
         ranger.archive.skip(after: validated.number, before: tail.height + 1)
         let (height, hash) = (validated.number, validated.hash)
-        overrides.sealed(tail.extension.cheats.overrides, at: height)
+        noteSealed(tail.extension.cheats.overrides, at: height)
+        liftDrops(of: validated.block.transactions)
         noteReplayed(in: validated.block)
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
@@ -296,7 +301,7 @@ extension Node {
         tellFinds()
         haltIfRulesAreUnknown()
         advance()
-        if genesis.rules.hasOverrides { confirmOverrides() }
+        if genesis.rules.isForDevelopment { confirmOverrides() }
     }
 
     /// What to do at a new head: the next sealed block if there is one, else consensus.

@@ -36,9 +36,16 @@ extension Node {
     public var isRollingBack: Bool { runState.isRollingBack }
 
     /// The peers that have the overrides up to `serial`, and the blocks that this node had then.
-    package func peers(confirming serial: UInt64) -> [Address] {
-        overridePeers.filter { overrideGossip[$0.number].confirmed >= serial }.map(\.address)
+    ///
+    /// - Parameter height: Leaves out those that had begun to agree on a higher block.
+    package func peers(confirming serial: UInt64, expectingAtMost height: Height = .max) -> [Address] {
+        overridePeers.filter {
+            overrideGossip[$0.number].confirmed >= serial && overrideGossip[$0.number].expectedHeight <= height
+        }.map(\.address)
     }
+
+    /// Whether the validators have refused this entry of this node's log, which is therefore removed.
+    package func wasRefused(_ id: UInt64) -> Bool { id <= overrides.refusedID }
 
     /// The peers that have responded lately, and have yet to confirm `serial`.
     package func peers(expectedToConfirm serial: UInt64, at now: Duration) -> [Address] {
@@ -54,7 +61,9 @@ extension Node {
 
     /// The highest block that this node has sealed or has begun to agree on.
     package var expectedHeight: Height {
-        takesPart && consensus.height == tail.height + 1 && consensus.isUnderWay ? consensus.height : tail.height
+        guard takesPart else { return tail.height }
+        let isUnderWay: Bool = consensus.height == tail.height + 1 && consensus.isUnderWay
+        return max(isUnderWay ? consensus.height : tail.height, consensus.lastVotedHeight)
     }
 
     /// This node and the others that it is, or was set up to be, connected to.
@@ -78,7 +87,12 @@ extension Node {
         guard genesis.rules.hasOverrides else { return }
         // Transactions that were sent before a request to mine belong in its block.
         if mempool.hasGossip { flushGossip() }
-        take(overrides: new)
+        take(overrides: new, pendingAt: tail.height)
+        requestConfirmations()
+    }
+
+    /// Sends the latest entries to the peers that respond.
+    mutating func requestConfirmations() {
         overrides.advanceSerial()
         for peer in overridePeers where !overrideGossip[peer.number].isOverdue(at: now) {
             sendOverrides(to: peer.number)
@@ -87,8 +101,19 @@ extension Node {
 
     mutating func receive(_ batch: OverrideBatch, from number: PeerNumber) {
         let problem = batch.overrides.lazy.compactMap { [rules] in rules.problem(with: $0.change) }.first
-        guard genesis.rules.hasOverrides, problem == nil else {
+        guard genesis.rules.isForDevelopment, problem == nil else {
             return penalise(number, because: "sent an invalid override: \(problem ?? "the chain has no overrides")")
+        }
+        // Drops do not depend on the sender's head, and a validator that restarts needs them before its first proposal.
+        var isNews: Bool = take(drops: batch.drops)
+        defer {
+            for peer in overridePeers where isNews && peer.number != number && !batch.informed.contains(peer.address) {
+                sendOverrides(to: peer.number)
+            }
+        }
+        // The sender must learn that its drop has no effect before it gets the confirmation.
+        if batch.drops.contains(where: { overrides.drops[$0.transaction]?.supersedes($0) == true }) {
+            sendNewOverrides(to: number)
         }
         // A forgotten block may have applied them. The peer sends the rest again when it has caught up.
         guard batch.head >= overrides.knownSince else { return }
@@ -96,20 +121,37 @@ extension Node {
         guard batch.overrides.isEmpty || overrides.hasRoomForMerge(among: nodeCount, within: settings.pool) else {
             return
         }
-        if !hasOtherBranch(number), take(overrides: batch.overrides) {
-            for peer in overridePeers where peer.number != number && !batch.informed.contains(peer.address) {
-                sendOverrides(to: peer.number)
-            }
-        }
-        overrideGossip[number].owed = (batch.serial, batch.head)
+        if !hasOtherBranch(number), take(overrides: batch.overrides, pendingAt: batch.head) { isNews = true }
+        if trusts(number) { overrides.mark(batch.marks) }
+        overrideGossip[number].owed = (batch.serial, batch.head, !batch.drops.isEmpty)
         confirmOverrides()
+    }
+
+    /// Call this when the head has moved to a block with these overrides.
+    mutating func noteSealed(_ sealed: [Override], at height: Height) {
+        let void: Set<UInt64> = overrides.sealed(sealed, at: height)
+        if !void.isEmpty { emit(.discardOverrides(void)) }
+    }
+
+    /// Withdraws this node's own entries once every connected validator has refused them. Otherwise they would take
+    /// effect whenever the token is removed.
+    mutating func refused(_ ids: [UInt64], by peer: Peer) {
+        guard isRanger, peer.isCouncil else { return }
+        overrideGossip[peer.number].refused = Set(ids)
+        let refused: Set<UInt64> = overridePeers.filter(\.isCouncil).reduce(Set(ids)) {
+            $0.intersection(overrideGossip[$1.number].refused)
+        }
+        let withdrawn: Set<UInt64> = overrides.withdraw(refused, of: address)
+        guard !withdrawn.isEmpty else { return }
+        emit(.discardOverrides(withdrawn))
+        requestConfirmations()
     }
 
     /// Returns whether any is new.
     @discardableResult
-    private mutating func take(overrides new: [Override]) -> Bool {
+    private mutating func take(overrides new: [Override], pendingAt head: Height) -> Bool {
         let mode = clock.rhythm
-        let added = overrides.add(new)
+        let added = overrides.add(new, pendingAt: head)
         guard !added.isEmpty else { return false }
         emit(.keepOverrides(added))
         if added.contains(where: \.isMining) {
@@ -138,7 +180,8 @@ extension Node {
             guard let owed = overrideGossip[number].owed, owed.head <= tail.height || isFrozen || runState.isHalted
             else { continue }
             overrideGossip[number].owed = nil
-            emit(.sendOnceStored(.overridesReceived(serial: owed.serial, height: expectedHeight), to: number))
+            let message: Message = .overridesReceived(serial: owed.serial, height: expectedHeight)
+            emit(owed.hasDrops ? .sendOnceSynced(message, to: number) : .sendOnceStored(message, to: number))
         }
     }
 
@@ -146,6 +189,7 @@ extension Node {
         var link = overrideGossip[number]
         guard serial <= link.sent else { return }
         (link.confirmed, link.expectedHeight) = (max(link.confirmed, serial), height)
+        link.refused = []
         link.waitingSince = link.confirmed < link.sent ? now : nil
         overrideGossip[number] = link
         if link.confirmed == link.sent { sendNewOverrides(to: number) }
@@ -164,7 +208,8 @@ extension Node {
         sendOverrides(to: number)
     }
 
-    /// Before a proposal. Otherwise the others could take its overrides for ones that no client has requested.
+    /// Before a proposal. Otherwise the others could take its overrides for ones that no client has requested, or
+    /// refuse a transaction that a client has sent again after a drop.
     mutating func announceOverrides() {
         for peer in overridePeers where peer.isCouncil {
             let link: OverrideGossip.Link = overrideGossip[peer.number]
@@ -176,25 +221,24 @@ extension Node {
 
     /// Repeats what was not confirmed, and offers what other nodes have sent, in case that their origin is gone.
     mutating func maintainOverrides() {
-        guard genesis.rules.hasOverrides, !runState.isRollingBack else { return }
+        guard genesis.rules.isForDevelopment, !runState.isRollingBack else { return }
         overrideGossip.keep(only: table.numbers)
         for peer in overridePeers {
             let link = overrideGossip[peer.number]
-            let isDue = link.waitingSince == nil ? !overrides.all.isEmpty : now - link.sentAt >= OverrideGossip.timeout
+            let isDue = link.waitingSince == nil ? !overrides.isEmpty : now - link.sentAt >= OverrideGossip.timeout
             if isDue, link.confirmed < overrides.serial { sendOverrides(to: peer.number) }
         }
     }
 
     private mutating func sendOverrides(to number: PeerNumber) {
         var link = overrideGossip[number]
-        let (unconfirmed, serial) = overrides.batch(after: link.confirmed)
-        (link.sent, link.sentAt, link.waitingSince) = (serial, now, link.waitingSince ?? now)
+        let informed: [Address] = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
+        var batch: OverrideBatch = overrides.batch(after: link.confirmed, head: tail.height, informed: informed)
+        (link.sent, link.sentAt, link.waitingSince) = (batch.serial, now, link.waitingSince ?? now)
         link.sentHead = tail.height
         overrideGossip[number] = link
-        let informed = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
         // Only the node with the longer branch can tell, so both the sender and the receiver check.
-        let shared: [Override] = hasOtherBranch(number) ? [] : unconfirmed
-        let batch = OverrideBatch(head: tail.height, serial: serial, informed: informed, overrides: shared)
+        if hasOtherBranch(number) { batch.overrides = [] }
         send(.overrides(batch), to: [number])
     }
 }

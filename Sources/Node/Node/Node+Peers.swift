@@ -78,7 +78,7 @@ extension Node {
 
     private mutating func route(_ message: Message, from peer: Peer) {
         let number = peer.number
-        guard permits(message, from: number) else { return noteRefusal(of: peer) }
+        guard permits(message, from: number) else { return refuse(message, of: peer) }
         if peer.isCouncil, let height = message.announcement?.height {
             ranger.participation.addAnnouncement(of: height, by: peer.address)
         }
@@ -121,6 +121,7 @@ extension Node {
         case .sidecars(let message): receive(message, from: peer)
         case .overrides(let batch): receive(batch, from: number)
         case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)
+        case .overridesRefused(let ids): refused(ids, by: peer)
         case .position, .snapshotHold, .injectionRetry: break
         }
     }

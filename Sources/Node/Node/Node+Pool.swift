@@ -20,7 +20,8 @@ extension Node {
             return runState.holdBack(entries.compactMap(\.?.sent.transaction))
         }
         var ready: [PooledTransaction] = []
-        var isAnyTaken = false
+        var taken: [Transaction] = []
+        let isFromClient: Bool = if case .client = source { true } else { false }
         let refusal =
             runState.isRollingBack
             ? PoolRefusal.syncing
@@ -39,16 +40,17 @@ extension Node {
         conditions.isRecalled = source == .journal
         if conditions.isRecalled { reportLostSidecars(of: entries) }
         for entry in entries {
-            guard let entry else { continue }
+            guard let entry, isFromClient || !overrides.drops.isDropped(entry.sent.transaction.hash) else { continue }
             let outcome = refusal.map { .failure($0) } ?? take(entry, from: source, in: conditions, &ready)
             switch outcome {
-            case .success: isAnyTaken = true
+            case .success: taken.append(entry.sent.transaction)
             case .failure where source == .preview: break
             case .failure(let reason): recordRefusal(of: entry.sent, because: reason)
             }
             if case .client(let ticket) = source { emit(.reply(ticket: ticket, outcome)) }
         }
-        guard isAnyTaken else { return }
+        guard !taken.isEmpty else { return }
+        if isFromClient { liftDrops(of: taken) }
         announce(ready)
         endIdleness()
     }
@@ -75,7 +77,7 @@ extension Node {
     }
 
     /// Removes transactions. Queued gossip is sent first, so that it does not reach peers after their own drop.
-    mutating func drop(_ hashes: [Hash32]) {
+    private mutating func drop(_ hashes: [Hash32]) {
         flushGossip()
         for hash in hashes { _ = mempool.drop(hash) }
     }
@@ -180,7 +182,7 @@ extension Node {
 
     /// Of what clients sent here a node may not have heard that has just said hello, or has got a seat in the council.
     mutating func tellLocals(to peer: Peer) {
-        if !overrides.all.isEmpty { sendNewOverrides(to: peer.number) }
+        if !overrides.isEmpty { sendNewOverrides(to: peer.number) }
         guard (table.confidants + copyReceivers).contains(peer.number) else { return }
         retell(pool.localTransactions().prefix(Message.transactionsMax).map(\.envelope), to: peer.number)
     }

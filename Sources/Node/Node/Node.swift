@@ -141,9 +141,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .linksAwaited(let endpoints):
             table.retryNow(endpoints)
             openMissingLinks()
-        case .dropped(let hashes):
-            drop(hashes)
-            forgetReplay(of: hashes)
+        case .dropped(let entries): dropped(entries)
         case .coalescing(let isOn): setCoalescing(isOn)
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils, let served): rolledBack(after: tail, councils, served: served)
@@ -155,10 +153,12 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         return actions
     }
 
-    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the evidence, the sidecars and a halt carry over.
+    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the evidence, the sidecars, the drops and a
+    /// halt carry over.
     mutating func reset(to memory: NodeMemory, in eras: Eras) {
         var next = Node(settings: settings.rolledBack(by: eras), scheme: scheme, memory: memory)
         (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
+        next.overrides = overrides.restarted(at: memory.tail.height)
         next.sidecars = sidecarState(keptThrough: memory.tail.height)
         // The disk may have failed during the rollback.
         if let reason = runState.haltReason { _ = next.runState.halt(because: reason) }

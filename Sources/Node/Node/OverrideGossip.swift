@@ -18,7 +18,9 @@ struct OverrideGossip: Sendable {
         /// What its latest confirmation has said of `Node.expectedHeight`.
         var expectedHeight: Height = 0
         /// Its latest batch, which is confirmed once this node has reached that head.
-        var owed: (serial: UInt64, head: Height)?
+        var owed: (serial: UInt64, head: Height, hasDrops: Bool)?
+        /// The ids that it has refused since its latest confirmation, because this node has not proven the token.
+        var refused: Set<UInt64> = []
 
         func isOverdue(at now: Duration) -> Bool { waitingSince.map { now - $0 >= OverrideGossip.timeout } ?? false }
     }

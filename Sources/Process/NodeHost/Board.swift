@@ -96,6 +96,15 @@ final class Board: Sendable {
         if !overrides.allSatisfy(\.isMining) { events.stateChanged() }
     }
 
+    func remove(_ ids: Set<UInt64>) {
+        state.withLock { state in
+            state.overrides.removeAll { ids.contains($0.id) }
+            state.overrideVersion += 1
+            state.overridden = OverriddenState(state.overrides)
+        }
+        events.stateChanged()
+    }
+
     /// The block's overrides stop being pending at the moment at which it becomes visible.
     func willShow(_ block: Block) {
         if !block.transactions.isEmpty { state.withLock { $0.lastWithTransactions = block.number } }

@@ -12,27 +12,31 @@ import Storage
 import Validation
 import Waiting
 
-// Pending overrides between the node, its disk and its clients.
+/// Entries that this node has added to its log of cheat codes.
+struct Submission: Sendable {
+    let ids: [UInt64]
+    let peers: [Address]
+    /// The peers that have confirmed over their links.
+    let confirmed: [Address]
+    let eraID: Hash32
+}
+
+// Pending overrides and drops between the node, its disk and its clients.
 extension Host {
     /// After this long, a barrier finds out why a peer has not confirmed.
     private static let confirmationTime: Duration = .milliseconds(200)
+    /// How long a drop waits for the validators, and for the block on which they have voted.
+    private static let dropTimeout: Duration = .seconds(20)
 
-    /// Makes the changes pending, and returns their ids, all peers, and those that have confirmed over their links.
-    func submit(_ changes: [Override.Change]) async -> Result<
-        (ids: [UInt64], peers: [Address], confirmed: [Address], eraID: Hash32), FaultRefusal
-    > {
+    /// Makes the changes pending.
+    func submit(_ changes: [Override.Change]) async -> Result<Submission, FaultRefusal> {
         if !changes.isEmpty, syncReport?.timeLeft ?? .zero > NetworkOperation.timeout {
             return .failure(
                 FaultRefusal("this node is catching up with the chain: use another node, or `firetower wait`"))
         }
         if !changes.isEmpty, let reason = node.tokenObjection { return .failure(FaultRefusal(reason)) }
         if let reason = await objection(to: changes) { return .failure(FaultRefusal(reason)) }
-        guard
-            await self.changes.wait(
-                atMost: NetworkOperation.timeout, until: { !node.isRollingBack || node.halted != nil })
-        else {
-            return .failure(FaultRefusal("this node is still rolling back: try again"))
-        }
+        if let refusal = await waitForRollback() { return .failure(refusal) }
         if let reason = node.halted ?? node.standstill?.1.reason, !changes.isEmpty {
             return .failure(FaultRefusal("the chain has halted: \(reason)"))
         }
@@ -43,15 +47,55 @@ extension Host {
             return .failure(FaultRefusal("too many cheat codes are waiting for a block: mine one first"))
         }
         handle(.overridden(overrides))
-        let (era, serial) = (node.eras.identity, node.overrideSerial)
         // A request to mine returns only when its block is on disk.
-        let failure = overrides.allSatisfy(\.isMining) ? nil : await BatchSync.perform(syncOverrides)
+        return await submission(of: overrides.map(\.id)) {
+            overrides.allSatisfy(\.isMining) ? nil : await BatchSync.perform(self.syncOverrides)
+        }
+    }
+
+    /// Removes the transactions here, and tells the other nodes.
+    func submit(dropping hashes: [Hash32]) async -> Result<(DropTicket, Submission), FaultRefusal> {
+        if let reason = node.tokenObjection { return .failure(FaultRefusal(reason)) }
+        if let refusal = await waitForRollback() { return .failure(refusal) }
+        readClock()
+        let drops: [TransactionDrop] = node.numbered(dropping: hashes)
+        handle(.dropped(drops))
+        let ticket: DropTicket = node.ticket(for: drops)
+        return await submission(of: drops.prefix(1).map(\.id), savedBy: syncOverrides).map { (ticket, $0) }
+    }
+
+    /// Returns why a block may still include the transactions. Nil once none can.
+    func waitUntilFinal(_ ticket: DropTicket) async -> String? {
+        _ = await changes.wait(atMost: Self.dropTimeout) { node.status(of: ticket) != .open }
+        switch node.status(of: ticket) {
+        case .final: return nil
+        case .failed(let reason): return reason
+        case .open: return "too few validators have confirmed the drop before voting on the next block"
+        }
+    }
+
+    private func waitForRollback() async -> FaultRefusal? {
+        await changes.wait(atMost: NetworkOperation.timeout, until: { !node.isRollingBack || node.halted != nil })
+            ? nil : FaultRefusal("this node is still rolling back: try again")
+    }
+
+    /// Waits briefly for the peers to confirm the entries that the node has just taken.
+    ///
+    /// - Parameter save: Returns why the entries are not on the medium.
+    private func submission(
+        of ids: [UInt64], savedBy save: @Sendable () async -> String?
+    ) async -> Result<Submission, FaultRefusal> {
+        let era: ChainIdentity = node.eras.identity
+        let serial: UInt64 = node.overrideSerial
+        let failure: String? = await save()
         let hasEnded: Bool = await waitForRunningPeers(atMost: Self.confirmationTime) {
             guard node.eras.identity == era else { return [] }
             return node.peers(expectedToConfirm: serial, at: uptime).filter { !cutLinks.contains($0) }
         }
         let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
-        guard let failure else { return .success((overrides.map(\.id), peers.map(\.address), confirmed, era.genesis)) }
+        guard let failure else {
+            return .success(Submission(ids: ids, peers: peers.map(\.address), confirmed: confirmed, eraID: era.genesis))
+        }
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
     }
 
@@ -91,11 +135,36 @@ extension Host {
         overrideJournal?.append(records(of: overrides))
     }
 
-    /// Removes from the file what blocks have applied, or a rollback has discarded.
-    func rewriteOverrides() { overrideJournal?.replace(with: records(of: node.pendingOverrides)) }
+    /// Carries out `Action.keepDrops`.
+    func keep(_ drops: [TransactionDrop]) {
+        overrideJournal?.append(drops.map(\.rlp))
+        dropsUntilRewrite -= drops.count
+        guard dropsUntilRewrite < 0 else { return }
+        dropsUntilRewrite = TransactionDrop.rememberedMax
+        onceStored { $0.rewriteOverrides() }
+    }
 
-    private func records(of overrides: [Override]) -> [OverrideJournal.Record] {
-        overrides.map { OverrideJournal.Record(era: node.eras.identity.genesis, head: node.tail.height, entry: $0) }
+    /// Carries out `Action.discardOverrides`.
+    func discardOverrides(_ ids: Set<UInt64>) {
+        board.remove(ids)
+        onceStored { $0.rewriteOverrides() }
+    }
+
+    /// Carries out `Action.sendOnceSynced`. A node that cannot store a drop does not confirm it.
+    func sendOnceSynced(_ message: Message, to number: PeerNumber) {
+        Task {
+            guard await syncOverrides() == nil, !hasStopped else { return }
+            onceStored { $0.send(message.encoded, to: [number]) }
+        }
+    }
+
+    /// Removes from the file what blocks have applied, or a rollback has discarded.
+    func rewriteOverrides() {
+        overrideJournal?.replace(with: records(of: node.pendingOverrides) + node.drops.map(\.rlp))
+    }
+
+    private func records(of overrides: [Override]) -> [Bytes] {
+        overrides.map { OverrideJournal.Record(era: node.eras.identity.genesis, head: node.tail.height, entry: $0).rlp }
     }
 }
 

@@ -33,7 +33,9 @@ actor Host {
     let ledger: LedgerWorker
     let votes: VoteLogWorker?
     let journal: JournalWorker?
-    /// Nil on a chain without overrides.
+    /// How many more drops are appended to `overrideJournal` before it is rewritten. A start appends all that it has read.
+    var dropsUntilRewrite: Int = 0
+    /// Nil unless the chain is for development.
     let overrideJournal: OverrideJournal?
     /// Signals every event that the node has handled. `RPCLimits.requestsWaitingMax` limits those who wait.
     nonisolated let changes: ChangeSignal = ChangeSignal()
@@ -215,7 +217,10 @@ actor Host {
         case .send(let message, let numbers):
             send(message.encoded, to: numbers, isVital: message.isVital) { node.mayBatch(message, to: $0.value) }
         case .sendOnceStored(let message, let number): onceStored { $0.send(message.encoded, to: [number]) }
+        case .sendOnceSynced(let message, let number): sendOnceSynced(message, to: number)
         case .keepOverrides(let overrides): keep(overrides)
+        case .discardOverrides(let ids): discardOverrides(ids)
+        case .keepDrops(let drops): keep(drops)
         case .connect(let endpoint): connect(endpoint)
         case .disconnect(let number, let reason):
             network?.disconnect(PeerID(value: number), because: .penalised(reason))
@@ -434,27 +439,6 @@ actor Host {
         let outcomes = replies.removeValue(forKey: nextTicket) ?? []
         noteInJournal(zip(entries, outcomes).filter { (try? $1.get()) != nil }.map(\.0.sent.transaction))
         return outcomes
-    }
-
-    /// Removes transactions from the pool and the journal, and returns how many.
-    func drop(_ selection: PoolSelection) async -> Int {
-        let senders: [TransactionPool.Content]
-        switch selection {
-        case .transaction(let hash): return await drop(node.pool.contains(hash) ? [hash] : [])
-        case .sequence(let hash): return await drop(node.pool.sequence(from: hash).reversed())
-        case .sender(let sender): senders = node.pool.content(of: sender).map { [$0] } ?? []
-        case .all: senders = node.pool.content
-        }
-        // The highest nonce first: each removal is then at the end of its sender's list.
-        return await drop(senders.flatMap { ($0.pending + $0.queued).reversed().map(\.hash) })
-    }
-
-    private func drop(_ hashes: [Hash32]) async -> Int {
-        guard !hashes.isEmpty else { return 0 }
-        handle(.dropped(hashes))
-        rewriteJournal()
-        await journal?.settled()
-        return hashes.count
     }
 
     func noteInJournal(_ transactions: [Transaction]) {

@@ -20,15 +20,9 @@ struct HostOverrides: OverrideService {
     private var host: Host { service.host }
 
     func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64] {
-        let (ids, peers, confirmed, eraID) = try await host.submit(changes).orRPCError()
-        let expected: [Address] = coordinator.roster.map(\.address) + peers
-        // A node without a roster and without peers may have told no validator.
-        if (expected.isEmpty && !changes.isEmpty) || !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
-            _ = try await coordinator.run(.cheatCode(eraID: eraID)).confirmed(
-                "the cheat code is in effect on this node")
-            await host.waitForClock(toPass: ids)
-        }
-        return ids
+        let submission: Submission = try await host.submit(changes).orRPCError()
+        try await coordinator.confirm(submission, otherwise: "the cheat code is in effect on this node")
+        return submission.ids
     }
 
     func height(ofOverride id: UInt64) async -> Height? { await host.moment { $0.height(ofOverride: id) }.answer }
@@ -104,5 +98,31 @@ struct HostOverrides: OverrideService {
         }
         if let failure { throw failure }
         return nil
+    }
+}
+
+extension Coordinator {
+    /// Returns once every node that can be reached has the entries, and every quorum includes one of those nodes.
+    ///
+    /// - Parameter state: What is true if this fails.
+    func confirm(_ submission: Submission, otherwise state: String) async throws(RPCError) {
+        try await requireAccepted(submission)
+        let expected: [Address] = roster.map(\.address) + submission.peers
+        // A node without a roster and without peers may have told no validator.
+        guard
+            (expected.isEmpty && !submission.ids.isEmpty)
+                || !Set(expected).isSubset(of: submission.confirmed + [host.publicKey.address])
+        else { return }
+        let result: OperationResult = await run(.cheatCode(eraID: submission.eraID))
+        try await requireAccepted(submission)
+        _ = try result.confirmed(state)
+        await host.waitForClock(toPass: submission.ids)
+    }
+
+    private func requireAccepted(_ submission: Submission) async throws(RPCError) {
+        guard let id = submission.ids.first, await host.moment({ $0.wasRefused(id) }).answer else { return }
+        throw RPCError(
+            code: RPCError.serverCode, message: "the validators accept cheat codes only from nodes with their rpcToken",
+            data: .string("refused"))
     }
 }

@@ -1,46 +1,65 @@
+import Chain
 import ChainClient
+import Coordination
 import Crypto
 import EthRPC
 import JSON
+import Node
 import NodeAPI
 import Primitives
 import RPCServer
 
-/// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses in the roster.
+/// Finds and drops pending transactions.
 struct HostPool: PoolService {
+    let service: HostService
     let coordinator: Coordinator
     let token: Secret<String>?
 
-    /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
-    /// limit ends this if a client keeps sending.
-    private static let passesMax = 5
-
-    func dropHere(_ selection: PoolSelection) async throws(RPCError) -> Int {
-        try await coordinator.waitForTransactions()
-        return await coordinator.host.drop(selection)
+    func selectHere(_ selection: PoolSelection) async -> [Hash32] {
+        await service.host.moment { $0.pool.hashes(of: selection) }.answer
     }
 
-    func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal> {
-        let others = await coordinator.otherRunningNodes()
-        var wasPending = false
-        var failures: [String: String] = [:]
-        for _ in 0..<Self.passesMax {
-            var count: Int
-            do { count = try await dropHere(selection) } catch { return .failure(FaultRefusal(error.message)) }
-            for node in others where failures[node.name] == nil {
-                do {
-                    count += try await node.call(CheatCodeAPI.dropTransactions(selection), token: token)
-                } catch {
-                    failures[node.name] = "\(node.name): \(error.readableDescription)"
-                }
+    func selectEverywhere(_ selection: PoolSelection) async throws(RPCError) -> [Hash32] {
+        try await coordinator.waitForTransactions()
+        var hashes: [Hash32] = await selectHere(selection)
+        if case .transaction = selection, !hashes.isEmpty { return hashes }
+        // A ranger gets only some transactions, and a partition hides those of the other side.
+        for node in await coordinator.otherRunningNodes() {
+            do {
+                hashes += try await node.call(CheatCodeAPI.selectTransactions(selection), token: token)
+            } catch RPCClientError.refused(let refusal) where refusal.code == RPCRefusal.unknownMethod {
+                // A hardened node has no such method. It takes the drop from its peers all the same.
+                continue
+            } catch {
+                throw .server("cannot read the pending transactions of \(node.name): \(error.readableDescription)")
             }
-            guard count > 0 else { break }
-            wasPending = true
         }
-        guard failures.isEmpty else {
-            let reasons = failures.values.sorted().joined(separator: "; ")
-            return .failure(FaultRefusal("some nodes may still have the transactions: \(reasons)"))
+        return hashes.distinct
+    }
+
+    func drop(_ hashes: [Hash32]) async throws(RPCError) {
+        let state: String = "the transactions are dropped on this node, but may still be mined"
+        let (ticket, submission): (DropTicket, Submission) = try await service.host.submit(dropping: hashes)
+            .orRPCError()
+        try await coordinator.confirm(submission, otherwise: state)
+        if let reason = await service.host.waitUntilFinal(ticket) {
+            throw RPCError(code: RPCError.serverCode, message: "\(state): \(reason)", data: .string("incomplete"))
         }
-        return .success(wasPending)
+        // The caller looks for the transactions in the blocks that were under way.
+        _ = await service.settled { $0.tail.height }
+    }
+}
+
+extension TransactionPool {
+    /// The highest nonce first: each removal is then at the end of its sender's list.
+    fileprivate func hashes(of selection: PoolSelection) -> [Hash32] {
+        let senders: [Content]
+        switch selection {
+        case .transaction(let hash): return contains(hash) ? [hash] : []
+        case .sequence(let hash): return sequence(from: hash).reversed()
+        case .sender(let sender): senders = content(of: sender).map { [$0] } ?? []
+        case .all: senders = content
+        }
+        return senders.flatMap { ($0.pending + $0.queued).reversed().map(\.hash) }
     }
 }

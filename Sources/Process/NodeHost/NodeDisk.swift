@@ -25,8 +25,8 @@ package struct NodeDisk {
     let journal: TransactionJournal?
     /// What the journal holds.
     let recalled: [Bytes]
-    /// The pending overrides and their file. Nil on a chain without overrides.
-    let overrides: (file: TransactionJournal, pending: [Override])?
+    /// The log of cheat codes and its file. Nil unless the chain is for development.
+    let overrides: (file: TransactionJournal, pending: [Override], drops: [TransactionDrop])?
 
     let sidecars: SidecarStore
     let patience: DiskPatiences
@@ -89,7 +89,7 @@ package struct NodeDisk {
         }
         let journal = openJournal(settings, log)
         let overrides =
-            try chain.rules.hasOverrides
+            try chain.rules.isForDevelopment
             ? TransactionJournal.openOverrides(
                 in: settings.dataDirectory, era: chain.eras.identity.genesis, besides: store) : nil
         try migrateReplayFile(
@@ -104,10 +104,12 @@ package struct NodeDisk {
     /// Takes the chain to the last of `eras`, while the node does not run. Its pending overrides stay pending.
     package func rollBack(by eras: Eras) throws {
         _ = try store.rollBack(by: eras)
-        if let (file, pending) = overrides {
+        if let (file, pending, drops) = overrides {
             let era = eras.identity.genesis
             // They came from this file, so they fit into it.
-            _ = try file.replace(withOverrides: pending.map { .init(era: era, head: store.head.height, entry: $0) })
+            _ = try file.replace(
+                withOverrides: pending.map { OverrideJournal.Record(era: era, head: store.head.height, entry: $0).rlp }
+                    + drops.map(\.rlp))
         }
         try voteLog?.begin(era: eras.identity.genesis)
     }

@@ -3,10 +3,11 @@ import ChainClient
 import Configuration
 import Logging
 import NIOCore
+import Node
 import Primitives
 import Storage
 
-/// The pending overrides of a node on disk, on the journal's thread.
+/// A node's log of cheat codes on disk, on the journal's thread. Each record is a `Record` or a `TransactionDrop`.
 actor OverrideJournal {
     /// An override that no block up to `head` of this era contains.
     struct Record: Sendable {
@@ -27,11 +28,11 @@ actor OverrideJournal {
         (self.file, self.log, self.loop) = (file, log, loop)
     }
 
-    nonisolated func append(_ records: [Record]) {
-        loop.execute { self.assumeIsolated { $0.attempt { file in try file.append(records.map(\.rlp)) } } }
+    nonisolated func append(_ records: [Bytes]) {
+        loop.execute { self.assumeIsolated { $0.attempt { file in try file.append(records) } } }
     }
 
-    nonisolated func replace(with records: [Record]) {
+    nonisolated func replace(with records: [Bytes]) {
         loop.execute {
             self.assumeIsolated { journal in
                 journal.failure = nil
@@ -64,28 +65,40 @@ actor OverrideJournal {
 extension TransactionJournal {
     /// Opens the file of pending overrides.
     ///
-    /// - Returns: Also those of this era that no stored block contains.
+    /// - Returns: Also those of this era that no stored block contains or supersedes, and the drops.
     static func openOverrides(
         in directory: String, era: Hash32, besides store: ChainStore
-    ) throws -> (file: TransactionJournal, pending: [Override]) {
+    ) throws -> (file: TransactionJournal, pending: [Override], drops: [TransactionDrop]) {
         // The node limits the pending overrides, and the file must hold them all.
         let opening = try open(
             path: "\(directory)/\(NodeConfiguration.overridesFile)", fileBytesMax: .max,
             recordBytesMax: 2 * Override.codeBytesMax)
-        let records = try opening.envelopes.map { try OverrideJournal.Record(rlp: $0) }.filter { $0.era == era }
+        var records: [OverrideJournal.Record] = []
+        var drops: [TransactionDrop] = []
+        for bytes in opening.envelopes {
+            // A drop begins with an id, and the record of an override with a hash.
+            if let drop = try? TransactionDrop(rlp: bytes) {
+                drops.append(drop)
+            } else if case let record = try OverrideJournal.Record(rlp: bytes), record.era == era {
+                records.append(record)
+            }
+        }
+        var sealed: SealedOverrides = SealedOverrides()
         var (applied, height) = (Set<UInt64>(), (records.map(\.head).min() ?? store.head.height) + 1)
         let ids = Set(records.map(\.entry.id))
         while height <= store.head.height, applied.count < ids.count {
             guard let block = try store.view.head(at: height) else { break }
             applied.formUnion(block.extension.cheats.overrides.map(\.id).filter(ids.contains))
+            sealed.add(block.extension.cheats.overrides, at: block.height)
             height = block.height + 1
         }
-        return (opening.journal, records.map(\.entry).filter { !applied.contains($0.id) })
+        records.removeAll { applied.contains($0.entry.id) || sealed.supersedes($0.entry, pendingAt: $0.head) }
+        return (opening.journal, records.map(\.entry), drops)
     }
 
     /// - Returns: How many found no room.
-    func replace(withOverrides records: [OverrideJournal.Record]) throws(FileError) -> Int {
-        let left = try replace(with: records.map(\.rlp))
+    func replace(withOverrides records: [Bytes]) throws(FileError) -> Int {
+        let left = try replace(with: records)
         if !records.isEmpty { try sync() }
         return left
     }

@@ -104,6 +104,7 @@ package struct RunningNode: Sendable {
         // The host holds these back until it has started.
         if let requests { await process.host.handle(.requested(requests)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
+        if let drops = disk.overrides?.drops, !drops.isEmpty { await process.host.handle(.dropped(drops)) }
         if settings.allowFaultInjection { await process.host.resume(injections) }
         do {
             try await process.begin(
@@ -276,7 +277,8 @@ package struct RunningNode: Sendable {
             configuration.cheatCodes.custodies = { try await extensions.custodies() }
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
             configuration.cheatCodes.changedGasPrice = GasPriceFile(folder: shared)
-            configuration.cheatCodes.pool = HostPool(coordinator: coordinator, token: settings.rpcToken)
+            configuration.cheatCodes.pool = HostPool(
+                service: service, coordinator: coordinator, token: settings.rpcToken)
         } else if profile.tool == .kaia {
             configuration.cheatCodes.tool = profile
         }

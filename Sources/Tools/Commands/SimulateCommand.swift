@@ -198,6 +198,7 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
             return { Simulation.run(scenario($0, fault), keepsTrace: $1, keepsNotes: $1) }
         }
         if name == "blobs" { return { Simulation.run(.drawnWithBlobs(from: $0), keepsTrace: $1, keepsNotes: $1) } }
+        if name == "cheat-codes" { return { Simulation.runCheatCodes(seed: $0, keepsTrace: $1) } }
         if name == "colluders" { return { Simulation.runColluders(seed: $0, keepsTrace: $1) } }
         if name == "conduct" { return { Simulation.runConduct(seed: $0, keepsTrace: $1) } }
         if name == "diagnosis" { return { Simulation.runDiagnosis(seed: $0, keepsTrace: $1) } }
@@ -206,7 +207,7 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
         if name == "coordination" { return { Simulation.runCoordination(seed: $0, keepsTrace: $1) } }
         if let prepare = Feature.installed.compactMap({ $0.simulations[name] }).first { return try prepare() }
         throw ValidationError(
-            "there is no simulation \(name): expected one of \((["blobs", "colluders", "conduct", "diagnosis", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
+            "there is no simulation \(name): expected one of \((["blobs", "cheat-codes", "colluders", "conduct", "diagnosis", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
         )
     }
 

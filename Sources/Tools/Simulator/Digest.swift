@@ -56,6 +56,7 @@ extension Message {
         case .sidecars(.absent(let transaction, let height)): 24 ^ transaction.word0 ^ height << 8
         case .tokenProof(let proof): 25 ^ proof.word0
         case .tokenRequired: 26
+        case .overridesRefused(let ids): 40 ^ UInt64(ids.count) << 8
         case .position(let json): 28 ^ UInt64(json.count) << 8
         case .snapshotHold(let height, let era): 29 ^ height << 8 ^ era << 48
         case .injectionRetry(let id, let height): 30 ^ id << 8 ^ height << 32

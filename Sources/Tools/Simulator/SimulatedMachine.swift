@@ -48,6 +48,7 @@ public struct SimulatedMachine: Sendable {
         var history: SimulatedHistory = .init()
         /// The overrides that have been pending in this era.
         var overrides: [Override] = []
+        var drops: [TransactionDrop] = []
         var requests: [Hash32]?
         /// The durable injections of this era that an operator has ordered.
         package var injections: [Injection] = []

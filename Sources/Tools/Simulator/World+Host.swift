@@ -19,7 +19,8 @@ extension World {
             default: break
             }
             send(message, to: numbers, from: index)
-        case .sendOnceStored(let message, let number): send(message, to: [number], from: index)
+        case .sendOnceStored(let message, let number), .sendOnceSynced(let message, let number):
+            send(message, to: [number], from: index)
         case .connect(let endpoint): dial(endpoint, from: index)
         case .disconnect(let number, _): disconnect(number)
         case .admit(let envelopes, let number):
@@ -27,6 +28,8 @@ extension World {
         case .reply(let ticket, let outcome): reply(ticket, outcome, from: index)
         case .announce: break
         case .keepOverrides(let overrides): machines[index].disk.overrides += overrides
+        case .discardOverrides(let ids): machines[index].disk.overrides.removeAll { ids.contains($0.id) }
+        case .keepDrops(let drops): machines[index].disk.drops += drops
         case .validate(let request): validate(request, at: index)
         case .build(let request, let round, let executor): build(request, round: round, by: executor, at: index)
         case .persist(let records): persist(records, at: index)

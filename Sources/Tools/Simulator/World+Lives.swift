@@ -22,8 +22,14 @@ extension World {
         if let requests = disk.requests { plan(.requested(requests), for: index, at: now) }
         if !disk.overrides.isEmpty {
             let applied: Set<UInt64> = Set(disk.blocks.flatMap(\.block.extension.cheats.overrides).map(\.id))
-            plan(.overridden(disk.overrides.filter { !applied.contains($0.id) }), for: index, at: now)
+            var sealed: SealedOverrides = SealedOverrides()
+            for block in disk.blocks.map(\.block) { sealed.add(block.extension.cheats.overrides, at: block.number) }
+            let pending: [Override] = disk.overrides.filter {
+                !applied.contains($0.id) && !sealed.supersedes($0, pendingAt: 0)
+            }
+            plan(.overridden(pending), for: index, at: now)
         }
+        if !disk.drops.isEmpty { plan(.dropped(disk.drops), for: index, at: now) }
         for injection in disk.injections where injection.height > disk.store.tail.height || injection.slack > 0 {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }

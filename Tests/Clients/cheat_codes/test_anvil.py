@@ -83,7 +83,7 @@ class LikeAnvil(unittest.TestCase):
             ("anvil_setChainId", [1], -32000), ("anvil_setTime", [1], -32000), ("anvil_rollback", [1], -32602),
             ("anvil_reset", [{"forking": {"blockNumber": 1}}], -32602), ("anvil_reorg", [0, [["0x", 0]]], -32602),
             ("anvil_setIntervalMining", [2**63], -32602), ("anvil_dealERC20", [DEV0, STRANGER, 1], -32000),
-            ("testnet_dropTransactions", [{"sender": DEV0}], -32602),
+            ("testnet_selectTransactions", [{"sender": DEV0}], -32602),
         ]:
             self.assertEqual(self.rpc.error_code(method, *parameters), code, method)
 

@@ -201,6 +201,50 @@ class Nodes(Case):
         cn1("evm_mine")
         self.expect_balance(self.nodes, 1)
 
+    def test_an_absent_validator_cannot_bring_back_a_dropped_transaction(self):
+        cn1, _, _, cn4, _ = self.nodes
+        cn1("evm_setAutomine", False)
+        for leave, comes_back in ((("pause", "cn4"), [("resume", "cn4")]), (("stop", "cn4"), [("down",), ("up",)])):
+            sent = cn4.pay()
+            self.network.run("wait")
+            self.network.run(*leave)
+            self.assertEqual(cn1("anvil_dropTransaction", sent), sent)
+            for command in comes_back:
+                self.network.run(*command)
+            cn1("anvil_mine", 4)
+            self.expect_balance(self.nodes, 0)
+        self.assertEqual(cn4.pay(), sent)
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 1)
+        self.network.run("status", "--check")
+
+    def test_a_node_that_is_cut_off_promises_nothing_and_overwrites_nothing(self):
+        cn1, cn2, *_ = self.nodes
+        cn1("evm_setAutomine", False)
+        sent = cn1.pay(to=DEV1)
+        self.network.run(*MINORITY)
+        for call in (("anvil_dropTransaction", sent), ("anvil_setBalance", STRANGER, 1)):
+            self.assertEqual(cn1.answer(*call)["error"]["data"], "incomplete")
+        cn2("anvil_setBalance", STRANGER, 2)
+        cn2("evm_mine")
+        for command in (("restart", "cn1"), ("heal",), ("restart", "cn1")):
+            self.network.run(*command)
+        self.expect_balance(self.nodes, 2)
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 2)
+
+    def test_a_transaction_is_dropped_from_the_replay_queue_of_a_stopped_validator(self):
+        cn1 = self.nodes[0]
+        sent = cn1.pay()
+        cn1.pay(DEV1)
+        cn1("evm_setAutomine", False)
+        self.network.run("rollback", "0", "--keep-transactions")
+        self.network.run("stop", "cn2")
+        self.assertEqual(cn1("anvil_dropTransaction", sent), sent)
+        self.network.run("start", "cn2")
+        cn1("anvil_mine", 4)
+        self.expect_balance(self.nodes, 1)
+
     def test_commands_fail_without_an_answer(self):
         self.network.run("delay", "rn1", "3s")
         self.nodes[0].pay()

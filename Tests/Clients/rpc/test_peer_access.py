@@ -66,7 +66,7 @@ class PeerAccess(unittest.TestCase):
         for raw in privileged_transactions(self.network):
             hashes.append(guest("eth_sendRawTransaction", raw))
             # They share a nonce. The guest gossips each before it drops it.
-            guest("testnet_dropTransactions", {})
+            self.assertEqual(guest.answer("anvil_dropTransaction", hashes[-1])["error"]["data"], "refused")
         self.pay_through(guest)
         for sent in hashes:
             self.assertEqual(self.network.everywhere("eth_getTransactionByHash", sent), {"null"})
@@ -79,7 +79,20 @@ class PeerAccess(unittest.TestCase):
         self.pay_through(guest)
         self.assertEqual(self.network.everywhere("eth_getBalance", FRIEND, "latest"), {'"0x1"'})
         self.assertLess(self.validator.head("timestamp"), start + YEAR)
-        self.assertEqual([answer["error"]["data"] for answer in answers], ["incomplete"] * 2)
+        self.assertEqual([answer["error"]["data"] for answer in answers], ["refused"] * 2)
+        self.assertEqual(guest("eth_getBalance", FRIEND, "latest"), "0x1")
+
+    def test_a_refused_cheat_code_stays_void_without_the_token(self):
+        guest = self.join(peers=[])
+        self.assertEqual(guest.answer("anvil_setBalance", FRIEND, "0x7")["error"]["data"], "incomplete")
+        self.guest_process.terminate()
+        self.guest_process.wait()
+        guest = self.join()
+        self.pay_through(guest)
+        restart_with(self.network, "cn1", remove=["rpcToken"])
+        wait_until("the guest's links", lambda: guest("net_peerCount") == "0x2")
+        self.pay_through(guest)
+        self.assertEqual([node("eth_getBalance", FRIEND, "latest") for node in (self.validator, guest)], ["0x0"] * 2)
 
     def test_a_ranger_without_the_token_refuses_cheat_codes(self):
         guest = self.join()

@@ -78,7 +78,6 @@ def requests(r: Recorder) -> None:
     )
     r.call("cn1", "testnet_callOff")
     misuse_fields(r, "cn1", "testnet_dryRun", CUSTOM_FAULT)
-    misuse_fields(r, "cn1", "testnet_dropTransactions", {"from": DEV0})
     misuse_fields(r, "cn1", "testnet_goOn", {"block": "0xffff", "without": [], "keepTransactions": True})
     misuse_fields(r, "cn1", "council_position", {"targets": [], "links": [], "replay": False, "agents": False})
     link = {"node": "$cn2.address", "cut": False, "delay": "0x1", "jitter": "0x1", "loss": "0x0"}

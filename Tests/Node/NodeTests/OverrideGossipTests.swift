@@ -78,11 +78,11 @@ import Validation
     @Test func `a batch has the pending overrides after a serial in their order of arrival`() {
         var pending = PendingOverrides(head: 0)
         let arrived = [9, 5, 7, 3].map { Override(id: $0, .baseFee(1)) }
-        _ = pending.add(arrived)
+        _ = pending.add(arrived, pendingAt: 0)
         pending.sealed([arrived[2]], at: 1)
-        #expect(pending.batch(after: 0) == ([arrived[0], arrived[1], arrived[3]], 4))
-        #expect(pending.batch(after: 2) == ([arrived[3]], 4))
-        #expect(pending.batch(after: 4) == ([], 4))
+        let batches: [OverrideBatch] = [0, 2, 4].map { pending.batch(after: $0, head: 1, informed: []) }
+        #expect(batches.map(\.overrides) == [[arrived[0], arrived[1], arrived[3]], [arrived[3]], []])
+        #expect(batches.map(\.serial) == [4, 4, 4])
     }
 
     @Test(arguments: [true, false])
@@ -107,6 +107,71 @@ import Validation
         node.overrides.sealed([Override(id: 6, .baseFee(0))], at: 3)
         #expect(node.height(ofOverride: gift.id) == nil)
         #expect(!confirms(hear([gift])) && node.pendingOverrides.isEmpty)
+    }
+
+    @Test(
+        arguments: [
+            (.balance(.zero, 1), .balance(.zero, 2), true), (.addedBalance(.zero, 1), .balance(.zero, 2), true),
+            (.balance(.zero, 1), .addedBalance(.zero, 2), true),
+            (.timeIncrease(seconds: 1), .timestamp(seconds: 9), true),
+            (.addedBalance(.zero, 1), .addedBalance(.zero, 2), false), (.balance(.zero, 1), .nonce(.zero, 2), false),
+            (.storage(.zero, slot: 1, value: 1), .storage(.zero, slot: 2, value: 1), false),
+            (.mine(step: nil, run: 0), .mine(step: nil, run: 0), false),
+        ] as [(Override.Change, Override.Change, Bool)])
+    func `a sealed override voids an earlier one for its target, whichever arrives first`(
+        earlier: Override.Change, later: Override.Change, isVoid: Bool
+    ) {
+        let entry: Override = Override(id: 1 << 16, earlier)
+        var origin: PendingOverrides = PendingOverrides(head: 0)
+        var receiver: PendingOverrides = origin
+        var bystander: PendingOverrides = origin
+        _ = origin.add([entry], pendingAt: 0)
+        origin.sealed([Override(id: 2 << 16, later)], at: 1)
+        receiver.sealed([Override(id: 2 << 16, later)], at: 1)
+        _ = receiver.add([entry], pendingAt: 0)
+        #expect(origin.all == (isVoid ? [] : [entry]) && receiver.all == origin.all)
+        // No barrier waits for a void one, also at a node that has never got it.
+        bystander.mark(origin.batch(after: 0, head: 1, informed: []).marks)
+        #expect(bystander.has(entry.id, pendingAt: 0) == isVoid)
+        // A request after that block counts even if its id is lower.
+        #expect(receiver.add([Override(id: 7, earlier)], pendingAt: 1).count == 1)
+    }
+
+    @Test mutating func `a dropped transaction returns only through a client`() throws {
+        let entry: OfferedTransaction = gossip.entry(0)
+        let drops: [TransactionDrop] = node.numbered(dropping: [entry.sent.transaction.hash])
+        _ = node.handle(.dropped(drops), at: .zero)
+        for source: TransactionSource in [.peer(1), .journal, .preview] {
+            _ = node.handle(.admitted([entry], from: source), at: .zero)
+        }
+        #expect(node.pool.isEmpty)
+        let sent = batches(node.handle(.admitted([entry], from: .client(ticket: 1)), at: .zero))
+        #expect(sent[1]?.drops == drops.map(\.lifted))
+        let late = OverrideBatch(head: 0, serial: 1, informed: [], overrides: [], drops: drops)
+        _ = node.handle(.received(Message.overrides(late).encoded, from: 1), at: .zero)
+        #expect(node.pool.count == 1)
+    }
+
+    @Test(arguments: [0, 1] as [Height])
+    mutating func `a drop is final once another validator has it and has not voted on the next block`(height: Height) {
+        let drops: [TransactionDrop] = node.numbered(dropping: [.zero])
+        _ = node.handle(.dropped(drops), at: .zero)
+        let ticket: DropTicket = node.ticket(for: drops)
+        #expect(node.status(of: ticket) == .open)
+        _ = node.handle(.heard(.overridesReceived(serial: ticket.serial, height: height), from: 1), at: .zero)
+        #expect(node.status(of: ticket) == (height == 0 ? .final : .open))
+    }
+
+    @Test func `drops travel in several batches, and the oldest are forgotten`() {
+        var pending = PendingOverrides(head: 0)
+        let all = (1...UInt64(2 * TransactionDrop.rememberedMax + 1)).map {
+            TransactionDrop(id: $0, transaction: Hash32(0, 0, 0, $0))
+        }
+        _ = pending.add(drops: all)
+        #expect(pending.drops.all.count == TransactionDrop.rememberedMax + 1 && pending.add(drops: [all[0]]).isEmpty)
+        let first: OverrideBatch = pending.batch(after: 0, head: 0, informed: [])
+        let second: OverrideBatch = pending.batch(after: first.serial, head: 0, informed: [])
+        #expect(first.drops + second.drops == Array(pending.drops.all.prefix(2 * OverrideBatch.dropsMax)))
     }
 
     @Test mutating func `an invalid override costs the connection`() {
@@ -138,7 +203,7 @@ import Validation
     @Test func `overrides are ordered by id, and a block ends at a request to mine or at its limit`() {
         var pending = PendingOverrides(head: 0)
         let all = [gift, Override(id: 7, .mine(step: nil, run: 0)), Override(id: 9, .baseFee(1))]
-        #expect(pending.add(all.reversed() + all).count == 3)
+        #expect(pending.add(all.reversed() + all, pendingAt: 0).count == 3)
         #expect(pending.next(within: (9, 1 << 20), mayMine: true) == (Array(all[...1]), false))
         #expect(pending.next(within: (1, 1 << 20), mayMine: true) == ([gift], true))
         #expect(pending.numbered([.baseFee(2)], by: .zero, at: 0)[0].id > 9)

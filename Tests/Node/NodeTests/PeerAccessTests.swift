@@ -30,8 +30,13 @@ import Testing
     private var mint: Message { .overrides(OverrideBatch(head: 0, serial: 1, informed: [], overrides: [gift])) }
     private var proof: Message { .tokenProof(key.proof(from: gossip.stranger.address, to: node.address)) }
 
+    private func drop(id: UInt64, isLifted: Bool = false) -> Message {
+        let entry = TransactionDrop(id: id, transaction: .zero, isLifted: isLifted)
+        return .overrides(OverrideBatch(head: 0, serial: 1, informed: [], overrides: [], drops: [entry], marks: [id]))
+    }
+
     private var protected: [Message] {
-        [mint, .injectionRetry(id: 1, height: 2), .snapshotHold(height: 3, era: 4)]
+        [mint, drop(id: 1), .injectionRetry(id: 1, height: 2), .snapshotHold(height: 3, era: 4)]
     }
 
     private func rollback(signedBy seeds: [UInt8]) throws -> Decision {
@@ -54,7 +59,7 @@ import Testing
             .replay(.available(1)),
             .admission(.request(accounts: [vote.validator], unreached: [])),
             .admission(.report(AdmissionReport(by: vote.validator, height: 1, round: 0))),
-            .position([1]), .getHeaders([1, 2]), .headers([]),
+            .position([1]), .getHeaders([1, 2]), .headers([]), .overridesRefused([1]),
         ]
         return MessageTests.messages + others + protected
     }
@@ -131,6 +136,14 @@ import Testing
     @Test mutating func `a stranger gets a confirmation only for overrides that the node already has`() {
         let confirmations = [hear(mint), hear(mint, from: 1), hear(mint)]
         #expect(confirmations == [false, true, true])
+    }
+
+    @Test mutating func `a stranger can lift a drop, but cannot prevent a later one`() {
+        hear(drop(id: 5), from: 1)
+        hear(drop(id: 6, isLifted: true))
+        #expect(node.overrides.drops.isDropped(.zero))
+        hear(drop(id: 5, isLifted: true))
+        #expect(!node.overrides.drops.isDropped(.zero))
     }
 
     @Test mutating func `a proof that arrives during a rollback counts afterwards`() throws {

@@ -17,6 +17,13 @@ import Testing
         }
     }
 
+    @Test(arguments: 1...SearchSize.of(UInt64(12)))
+    func `no cheat code overwrites a later one, and no dropped transaction is included`(seed: UInt64) {
+        #expect(
+            Simulation.runCheatCodes(seed: Seed(seed)).violation == nil, "simulate --feature cheat-codes --seed \(seed)"
+        )
+    }
+
     @Test func `a revert discards a transaction that a slow link delivers after the decision`() throws {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.transfers, scenario.blockTime, scenario.safetyPhase) = (0, .seconds(1), .seconds(60))

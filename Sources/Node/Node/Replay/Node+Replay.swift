@@ -70,7 +70,9 @@ extension Node {
         switch event {
         case .stepped(let progress, let entries): stepped(progress, entries)
         case .offered(let offer, let transactions, let peer): take(offer, transactions, from: peer)
-        case .fixedBlock(let transactions): replay.fixedBlock = ReplayBatch(block: transactions)
+        case .fixedBlock(let transactions):
+            liftDrops(of: transactions.map(\.transaction))
+            replay.fixedBlock = ReplayBatch(block: transactions)
         }
         endIdleness()
     }
@@ -87,6 +89,9 @@ extension Node {
         case .resting(let hasDeferred): replay.phase = .resting(since: now, hasDeferred: hasDeferred)
         case .done: replay.phase = .done
         }
+        // The drop may have come during the step, or before a crash or the rollback.
+        let dropped: [Hash32] = dropped(among: replay.batch?.transactions.map(\.transaction) ?? [])
+        if !dropped.isEmpty { forgetReplay(of: dropped) }
         if !progress.overrides.isEmpty { overridden(by: progress.overrides) }
         if progress.outcome.releasesPending { release(entries) } else { preview(entries) }
         announceReplay()

@@ -52,7 +52,7 @@ extension Node {
     mutating func take(_ offer: ReplayOffer, _ transactions: [SentTransaction], from number: PeerNumber) {
         guard replay.offers.request?.peer == number else { return }
         var batch: ReplayBatch = .init()
-        batch.transactions = transactions
+        batch.transactions = transactions.filter { !overrides.drops.isDropped($0.transaction.hash) }
         batch.contracts = Set(offer.contracts)
         replay.offers.request = nil
         replay.offers.current = ReplayOffers.Offer(height: offer.height, batch: batch)

@@ -1,11 +1,15 @@
 public import NodeAPI
+public import Primitives
 public import RPCServer
 
 /// Removes pending transactions, on a development chain.
 public protocol PoolService: Sendable {
-    /// Drops from this node's pool and journal, and returns how many transactions that were.
-    func dropHere(_ selection: PoolSelection) async throws(RPCError) -> Int
+    /// The matching transactions in this node's pool.
+    func selectHere(_ selection: PoolSelection) async -> [Hash32]
 
-    /// Drops from the pools of all running nodes, and returns whether any of them had such a transaction.
-    func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal>
+    /// The same for all running nodes. One that is behind may still have transactions that are mined.
+    func selectEverywhere(_ selection: PoolSelection) async throws(RPCError) -> [Hash32]
+
+    /// Returns once no further block can include them. A block that was under way may have done so.
+    func drop(_ hashes: [Hash32]) async throws(RPCError)
 }

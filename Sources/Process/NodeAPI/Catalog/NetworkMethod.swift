@@ -28,10 +28,11 @@ package enum NetworkMethod: String, CatalogMethod {
     case testing_buildBlockV1
     case testnet_buildBlock, testnet_callOff, testnet_cheatCodes, testnet_clockSkew, testnet_command, testnet_conflicts,
         testnet_drill
-    case testnet_dropTransactions, testnet_dryRun, testnet_dumpState, testnet_explain, testnet_flushState, testnet_goOn,
+    case testnet_dryRun, testnet_dumpState, testnet_explain, testnet_flushState, testnet_goOn,
         testnet_inject
     case testnet_injectionRecords, testnet_injectionStatus, testnet_injections, testnet_listFaults, testnet_network
     case testnet_proposeBlock, testnet_repeatCheatCodes, testnet_setClockSkew, testnet_setLinks, testnet_timings
+    case testnet_selectTransactions
     case testnet_snapshotContent, testnet_storeLinks, testnet_suspendForReplacement, testnet_wait, testnet_waitForEvent
     case testnet_savepoint, testnet_treeRevert, testnet_treeSnapshot
 
@@ -59,11 +60,11 @@ package enum NetworkMethod: String, CatalogMethod {
         case .testnet_clockSkew, .testnet_conflicts, .testnet_dryRun, .testnet_explain, .testnet_injectionRecords,
             .testnet_injectionStatus,
             .testnet_injections, .testnet_listFaults, .testnet_network, .testnet_snapshotContent, .testnet_timings,
-            .testnet_wait,
+            .testnet_selectTransactions, .testnet_wait,
             .testnet_waitForEvent:
             .init(.read)
         case .debug_setHead, .testing_buildBlockV1, .testnet_buildBlock, .testnet_callOff, .testnet_cheatCodes,
-            .testnet_drill, .testnet_dropTransactions, .testnet_dumpState, .testnet_flushState, .testnet_goOn,
+            .testnet_drill, .testnet_dumpState, .testnet_flushState, .testnet_goOn,
             .testnet_inject,
             .testnet_repeatCheatCodes, .testnet_setClockSkew, .testnet_setLinks, .testnet_storeLinks,
             .testnet_suspendForReplacement:

@@ -12,7 +12,8 @@ extension Position: JSONDocument {
         fields.required("eraId", \.eraID, .hash)
         fields.required("height", \.height, .quantity)
         fields.defaulted(
-            "overrides", \.overrides, .array(.quantity), "The id of the latest pending cheat code from each node.")
+            "overrides", \.overrides, .array(.quantity),
+            "The id of the latest pending override and drop from each node.")
         fields.check { position, _ in position.overridesHeight = position.height }
         fields.defaulted("overridesHeight", \.overridesHeight, .quantity, "Defaults to the height.")
     }

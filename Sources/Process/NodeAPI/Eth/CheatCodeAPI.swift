@@ -65,10 +65,10 @@ package enum CheatCodeAPI {
         .optional("withHistory", .flagArgument), .optional("recentBlocks", .looseNumber),
         result: "object", DumpPart.format)
 
-    package static let dropTransactions: MethodDeclaration<PoolSelection, Int> = .init(
-        NetworkMethod.testnet_dropTransactions,
-        "Removes transactions from this node's pool only, and returns how many: {hash}, {from}, or {} for all.",
-        .required("filter", PoolSelection.format), result: "number", .integer)
+    package static let selectTransactions: MethodDeclaration<PoolSelection, [Hash32]> = .init(
+        NetworkMethod.testnet_selectTransactions,
+        "Returns the hashes of the matching transactions in this node's pool: {hash}, {from}, or {} for all.",
+        .required("filter", PoolSelection.format), result: "array of hashes", .array(.hash))
 
 }
 

@@ -38,7 +38,7 @@ extension ControlSimulation {
     private static let callTimeout: Duration = .seconds(8)
     private static let senders: [AccountKey] = (0..<callsMax).map(SimulatedNetwork.wallet)
     /// Later ones pay more, so that a pool would reverse their order. The value is the number of the change.
-    private static let transfers: [Transaction] = senders.enumerated().map { number, key in
+    static let transfers: [Transaction] = senders.enumerated().map { number, key in
         let content: Transaction.Content = Transaction.Content(
             chainID: SimulatedNetwork.chainID, nonce: 0,
             maxPriorityFeePerGas: UInt256(UInt64(number + 1) * 1_000_000_000),
