@@ -236,7 +236,8 @@ extension CouncilAudit {
         var later: Eras = eras
         later.begin(decision)
         let shared: Height = try eras.lastShared(with: later, head: store.height, hash: store.hash)
-        let (kept, height): (Height, Height) = (max(shared, chain.genesis.height), decision.recovery.height)
+        let kept: Height = max(shared, chain.genesis.height)
+        let height: Height = decision.recovery.height
         return kept < store.height || height < head.height || height == store.height ? kept : nil
     }
 

@@ -111,10 +111,12 @@ public struct Bench: Sendable {
         }
         for line in await Self.atRest(network) { report(line) }
         let before = try await Snapshot(network)
-        var (included, rate) = (0, 0.0)
+        var included = 0
+        var rate = 0.0
         let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
             let load = try await load("transfers at the maximum rate", .transfer)
-            (included, rate) = (load.included, load.transfersPerSecond)
+            included = load.included
+            rate = load.transfersPerSecond
             return rate
         }
         report("  result    \(full)")
@@ -205,7 +207,8 @@ public struct Bench: Sendable {
         while made < accountsMax {
             let wanted = min(max(Self.accountsMin, 10 * made), accountsMax)
             var making = LoadOptions(transfersPerSecond: nil, duration: .settingMax)
-            (making.strangers, making.countMax) = (made..<wanted, wanted - made)
+            making.strangers = made..<wanted
+            making.countMax = wanted - made
             let first = try await LoadGenerator(network, making).run { _ in }
             guard first.included >= wanted - made else {
                 throw .operation(
