@@ -163,6 +163,41 @@ def rangers_step_in(place):
         node.wait("the refutation after the rollback", has_fallen)
 
 
+def rangers_outrun_cheat_codes(place):
+    """No jump of blocks or time carries a false claim past a ranger. If it is too late all the same, the ranger reports that."""
+    with place.beside("jumping", rangers=1) as jumping:
+        node = jumping.node = jumping.nodes[0]
+        calls, owner = jumping.court().functions, jumping.accounts[5].address
+        node.ask("evm_setAutomine", True)
+        program = calls.deploy(1, ECHO).call()
+        node.receipt(calls.deploy(1, ECHO).transact({"from": owner}))
+
+        def claim():
+            return calls.claim(program, b"hi", 5, 0, b"no", [], WINDOW, owner).transact({"from": owner, "value": 10**18})
+
+        def expect_refuted(number):
+            expect(calls.verdict(number).call() == FALLEN, f"claim {number} was not refuted")
+
+        # The court's first claim is still pending when the jump begins.
+        node.ask("evm_setAutomine", False)
+        claim()
+        node.ask("anvil_mine", 2 * WINDOW, 10)
+        expect_refuted(1)
+
+        # Only the seconds of the challenge period are left for a jump to skip.
+        jumping.stop_clock()
+        claim()
+        node.ask("anvil_mine", 2 * WINDOW, 0)
+        node.ask("evm_mine", node.eth.get_block("latest")["timestamp"] + 100)
+        expect_refuted(2)
+
+        jumping.run("stop", "rn1")
+        claim()
+        node.ask("anvil_mine", 2 * WINDOW, 10)
+        jumping.run("start", "rn1")
+        node.wait("the finding", lambda: "task.falseResult" in jumping.run("status", "--json"))
+
+
 def move_once(place):
     """A challenger that is killed while its challenge waits for a block does not make it again."""
     with place.beside("halted", rangers=0, blockTime="250ms") as halted:
@@ -331,7 +366,7 @@ def run_lanes(options):
         (place.scratch / "echo.wasm").write_bytes(ECHO)
         # Side by side, since most of the time goes into waiting for windows.
         lanes = (
-            [watch_a_game, defend_the_truth, outlast_accidents],
+            [watch_a_game, defend_the_truth, outlast_accidents, rangers_outrun_cheat_codes],
             [refuse_clearly, show_text, rangers_challenge, see_through_decoys, solve_with_one_command],
             [step_through_truebit, move_once, rangers_step_in, interrupt_demos])
         differences = []

@@ -58,7 +58,7 @@ package struct CourtAgent: Sendable {
 
     /// Whether a challenger has nothing to do until the court gets a new move or the chain is rolled back.
     package var isIdle: Bool {
-        solver == nil && isUpToDate && !cursor.isNodeBehind && actions.isIdle
+        solver == nil && isUpToDate && !cursor.isNodeBehind && actions.isIdle && !disputes.isComputing
             && !moves.contains { $0.verdict == .open || $0.move.owner == settings.account }
     }
 
@@ -83,23 +83,28 @@ package struct CourtAgent: Sendable {
 
     /// Reads the chain and sends what is due. It needs no clock, because its retries are counted in blocks.
     ///
+    /// - Parameter isAwaited: Whether a barrier waits for this step, as one does before each jump of the clock.
     /// - Returns: What happened, and the error that ended the step early. The next step resumes after any error.
-    package mutating func step(on chain: some ChainView) async -> (events: [CourtAgentEvent], failure: ChainError?) {
+    package mutating func step(on chain: some ChainView, isAwaited: Bool = false) async -> (
+        events: [CourtAgentEvent], failure: ChainError?
+    ) {
         var events: [CourtAgentEvent] = []
         do throws(ChainError) {
-            try await advance(on: chain, &events)
+            try await advance(on: chain, isAwaited: isAwaited, &events)
             return (events, nil)
         } catch {
             return (events, error)
         }
     }
 
-    private mutating func advance(on chain: some ChainView, _ events: inout [CourtAgentEvent]) async throws(ChainError)
+    private mutating func advance(on chain: some ChainView, isAwaited: Bool, _ events: inout [CourtAgentEvent])
+        async throws(ChainError)
     {
         // Results first, so that the head is not older than they are.
         try await actions.update(on: chain)
         guard let head = try await followHead(on: chain, &events) else { return }
         if !isUpToDate { try await read(on: chain, at: head.height) }
+        if isAwaited { disputes.hurry() }
         while let action = try await actions.nextSuccess(on: chain, at: head.height, &events) {
             disputes.didSend(action)
             solver?.didSend(action)

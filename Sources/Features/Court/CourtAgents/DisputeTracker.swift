@@ -89,6 +89,9 @@ struct DisputeTracker: Sendable {
         answered.formIntersection(entries.map(\.id))
     }
 
+    /// Stops counting on the seconds that are left of each challenge period.
+    mutating func hurry() { schedule.hurry(disputes.flatMap(\.moves).map(\.id)) }
+
     mutating func didSend(_ action: CourtAction) {
         if case .move(let id) = action.subject, !action.call.value.isZero { answered.insert(id) }
     }
@@ -145,8 +148,10 @@ struct DisputeTracker: Sendable {
     /// Whether the dispute has changed since its last job, and there is capacity for another.
     private func isDue(_ dispute: Dispute) -> Bool {
         let (analysis, steps) = (analyses[dispute.root], budget(of: dispute))
+        // It is too late to refute such a claim, but not to report it.
+        let isMissed: Bool = settings.solving == nil && analysis?.replies == nil && dispute.claim?.verdict == .ripe
         guard analysis?.analysed != dispute.moves, !running.contains(where: { $0.root == dispute.root }),
-            dispute.moves.contains(where: { $0.verdict == .open || $0.move.owner == settings.account })
+            isMissed || dispute.moves.contains(where: { $0.verdict == .open || $0.move.owner == settings.account })
         else { return false }
         // Capacity is reserved for each smaller budget, and for disputes that have begun.
         let capacity = analysis?.replies == nil ? Self.checksMax : 2 * Self.checksMax

@@ -7,6 +7,8 @@ import Primitives
 struct FallbackSchedule: Sendable {
     /// The block in which each undecided move was made.
     private var starts: [UInt64: (height: Height, timestamp: UInt64)] = [:]
+    /// The moves that were open when a barrier came. A cheat code may be about to skip all of their remaining seconds.
+    private var hurried: Set<UInt64> = []
 
     /// A low estimate for checking a claim and computing the reply, which takes several runs of the program.
     private static let stepsPerSecond: UInt64 = 20_000_000
@@ -15,6 +17,7 @@ struct FallbackSchedule: Sendable {
     /// Reads when the new ones of `moves` were made, and forgets all other moves.
     mutating func read(_ moves: [UInt64], on chain: some ChainView, at height: Height) async throws(ChainError) {
         starts = moves.reduce(into: [:]) { [starts] kept, id in kept[id] = starts[id] }
+        hurried.formIntersection(moves)
         let new = moves.filter { starts[$0] == nil }
         for first in stride(from: 0, to: new.count, by: Self.slotsPerRequestMax) {
             let ids = new[first...].prefix(Self.slotsPerRequestMax)
@@ -23,6 +26,9 @@ struct FallbackSchedule: Sendable {
             for (id, word) in zip(ids, words) { starts[id] = CourtStorage.start(ofMoveIn: word) }
         }
     }
+
+    /// From now on, only the blocks of these moves count.
+    mutating func hurry(_ moves: [UInt64]) { hurried.formUnion(moves) }
 
     /// Whether the check of a claim must start for its reply to be ready by the middle of the challenge period.
     ///
@@ -43,6 +49,7 @@ struct FallbackSchedule: Sendable {
         guard let start = starts[entry.id], head.height >= start.height, head.timestamp >= start.timestamp else {
             return 0
         }
-        return min(head.height - start.height, head.timestamp - start.timestamp)
+        let blocks: UInt64 = head.height - start.height
+        return hurried.contains(entry.id) ? blocks : min(blocks, head.timestamp - start.timestamp)
     }
 }

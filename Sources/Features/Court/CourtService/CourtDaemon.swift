@@ -46,11 +46,11 @@ package struct CourtDaemon: Sendable {
         let announcer: Task<Void, Never>? = settings.solving == nil && activity == nil ? announcing(on: chain) : nil
         defer { announcer?.cancel() }
         follower.follow([chain])
-        await follower.run { _ in
+        await follower.run { isAwaited in
             // Read before the step, so that no change goes unnoticed.
             let mark: CourtActivity.Mark? = activity?.mark
             if let mark, mark == idleAt { return idle }
-            let (events, failure) = await agent.step(on: chain)
+            let (events, failure) = await agent.step(on: chain, isAwaited: isAwaited)
             activity?.problem.withLock { [problem = agent.problem] in $0 = problem }
             for claim in agent.takeFalseClaims() {
                 do { try await activity?.falseClaims.add(claim, on: chain) } catch {

@@ -41,6 +41,7 @@ extension DevelopmentChain {
         }
         try checkMining(blocks, secondsBetween: step)
         try await calls.checkRequestsOfNextBlock()
+        if first.contains(where: \.movesClock) { try await waitForUrgentTransactions() }
         let mode = try miningMode(at: chain.headHeight)
         var schedule: MiningSchedule = MiningSchedule(blocks: blocks, secondsBetween: step, after: first)
         schedule.sealedTail = sealedTail
@@ -51,11 +52,18 @@ extension DevelopmentChain {
             if mode != .onDemand, last == 0 || serviceLimit != nil {
                 try await cheatCodes.barrier?.waitForTransactions()
             }
-            if last > 0 { chainLimit = try await runLengthMax(after: last) }
+            if last > 0 {
+                chainLimit = try await runLengthMax(after: last)
+            } else if blocks > 1, await node.poolCount().pending > 0 {
+                // A transaction can start the first deadline of a service, which no barrier has asked so far.
+                chainLimit = 1
+            }
             let runStep: UInt64 = await service.clock().timestampInterval ?? (mode.waits ? 1 : 0)
             last = try await mine(
                 by: schedule.nextBatch(chainLimit: chainLimit, serviceLimit: serviceLimit, runStep: runStep), service)
-            if serviceLimit != nil { serviceLimit = try await cheatCodes.barrier?.waitForServices() }
+            if serviceLimit != nil || schedule.remaining > 0 {
+                serviceLimit = try await cheatCodes.barrier?.waitForServices()
+            }
         }
         try await submit([], to: service)
         return last + 1 - min(blocks, last)..<last + 1

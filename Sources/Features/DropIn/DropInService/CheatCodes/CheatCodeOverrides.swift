@@ -34,7 +34,7 @@ extension DevelopmentChain {
 
     /// A deadline passes only when its block and its second both have, and mining stops for the blocks. A jump of the
     /// clock therefore endangers only what services must send right now.
-    private func waitForUrgentTransactions() async throws(RPCError) {
+    func waitForUrgentTransactions() async throws(RPCError) {
         guard try await cheatCodes.barrier?.waitForServices() == 1, try miningMode(at: chain.headHeight) != .byHand
         else { return }
         try await cheatCodes.barrier?.waitForTransactions()
@@ -110,7 +110,7 @@ extension DevelopmentOrder {
 }
 
 extension Override.Change {
-    fileprivate var movesClock: Bool {
+    var movesClock: Bool {
         switch self {
         case .timeIncrease, .timestamp: true
         default: false
