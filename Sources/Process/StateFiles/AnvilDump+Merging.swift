@@ -35,6 +35,10 @@ extension AnvilDump {
         try DumpList.blocks.items(in: document).count + DumpList.transactions.items(in: document).count > 0
     }
 
+    package func transactionHashes() throws(JSONMismatch) -> Set<Hash32> {
+        Set(try DumpList.transactions.items(in: document).compactMap { $0["info"]?.hash(named: "transaction_hash") })
+    }
+
     /// Transactions are served through the blocks that lead to the latest one.
     func requireHeadOfHistory() throws(JSONMismatch) {
         guard try !DumpList.transactions.items(in: document).isEmpty else { return }

@@ -31,8 +31,6 @@ package struct DumpedChain: Sendable {
 
     /// In ascending order.
     private(set) var links: [Link] = []
-    /// Why items of `blocks` cannot be read. They count as missing.
-    private(set) var problems: [JSONMismatch] = []
     /// The items of `blocks`, or the block that stands in for them if the dump has none.
     private(set) var items: [JSONValue]
 
@@ -48,10 +46,9 @@ package struct DumpedChain: Sendable {
         items = try DumpList.blocks.items(in: dump.document)
         guard let height = dump.height, origin.map({ height > $0.number }) ?? true else { return }
         guard height <= Origin.numberMax else { throw JSONMismatch("its height is above \(Origin.numberMax)") }
-        var all: [Link]
-        (all, problems) = try Self.links(of: items)
+        var all: [Link] = try Self.links(of: items)
         // Like anvil, a running chain refuses blocks that lack the best one. A start puts an empty block in its place.
-        if items.isEmpty || ((current == nil || !problems.isEmpty) && !all.contains { $0.header.number == height }) {
+        if items.isEmpty || (current == nil && !all.contains { $0.header.number == height }) {
             let previous: Link? =
                 current?.links.last { $0.header.number < height }
                 ?? all.last { height > 0 && $0.header.number == height - 1 }
@@ -90,7 +87,7 @@ package struct DumpedChain: Sendable {
     /// The best block and those of its ancestors to which the dump's hashes lead, in descending order.
     static func lineage(of dump: AnvilDump) throws(JSONMismatch) -> [Link] {
         guard let height = dump.height, height <= Origin.numberMax else { return [] }
-        let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document)).links
+        let all: [Link] = try links(of: DumpList.blocks.items(in: dump.document))
         guard all.contains(where: { $0.header.number == height }) else { return [] }
         var found: [Link] = [try best(among: all, at: height, of: dump)]
         for link in all.sorted(by: { $0.header.number > $1.header.number }) {
@@ -103,18 +100,20 @@ package struct DumpedChain: Sendable {
     }
 
     /// The parent hashes tell how the version of anvil that wrote the file has encoded headers.
-    private static func links(of items: [JSONValue]) throws(JSONMismatch) -> (links: [Link], problems: [JSONMismatch]) {
-        var (links, problems): ([Link], [JSONMismatch]) = ([], [])
+    private static func links(of items: [JSONValue]) throws(JSONMismatch) -> [Link] {
+        var links: [Link] = []
         for (index, item) in items.enumerated() {
-            do { links.append(try Link(item)) } catch { problems.append(error.within("blocks[\(index)]")) }
+            do { links.append(try Link(item)) } catch {
+                throw JSONMismatch("\(error.within("blocks[\(index)]")). \(AnvilDump.accountsOnlyAdvice)")
+            }
         }
         let parents: Set<Hash32> = Set(links.map(\.header.parentHash))
         let older: [Hash32?] = try links.map { link throws(JSONMismatch) in
             parents.contains(link.hash) ? nil : try DumpedBlock.hash(of: link.item, link.header, fillsGap: true)
         }
-        guard older.contains(where: { $0.map(parents.contains) == true }) else { return (links, problems) }
+        guard older.contains(where: { $0.map(parents.contains) == true }) else { return links }
         for index in links.indices { links[index].hash = older[index] ?? links[index].hash }
-        return (links, problems)
+        return links
     }
 
     private static func best(among all: [Link], at height: Height, of dump: AnvilDump) throws(JSONMismatch) -> Link {

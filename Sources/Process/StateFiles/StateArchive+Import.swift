@@ -154,7 +154,6 @@ extension StateArchive {
             foreign += block.foreignCount
         }
         let others: [JSONValue] = entries.indices.filter { !served.contains($0) }.map { entries[$0] }
-        if !others.isEmpty, let problem = chain.problems.first { throw JSONMismatch.unserved(problem.description) }
         let notes: [(count: Int, text: String)] = [
             (
                 try Self.countReplaced(among: others, of: dump, above: origin),
@@ -163,13 +162,9 @@ extension StateArchive {
             (foreign, "not in one of Ethereum's formats, and will be shown as legacy"),
         ]
         try add(records + numbers.map { ($0.key, Self.encoded($0.value)) } + addresses.records)
-        let damage: [String] = chain.problems.prefix(1).map {
-            "\(chain.problems.count.counted("block", "blocks")) cannot be read, and will be shown as empty: \($0)"
+        return notes.filter { $0.count > 0 }.map {
+            "\($0.count.counted("transaction is", "transactions are")) \($0.text)"
         }
-        return damage
-            + notes.filter { $0.count > 0 }.map {
-                "\($0.count.counted("transaction is", "transactions are")) \($0.text)"
-            }
     }
 
     private func index(blobsOf chain: DumpedChain) throws -> [String] {

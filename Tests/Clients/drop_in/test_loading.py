@@ -22,7 +22,7 @@ def changes(logs):
 
 def notes(network):
     """Also checks that the network is healthy."""
-    return "".join(line for line in run("status", "--check", "--dir", network).stdout.splitlines() if "anvil_loadState" in line)
+    return "".join(line for line in run("status", "--check", "--dir", network).stdout.splitlines() if "loaded state" in line)
 
 
 class Listeners(WithFile):
@@ -130,7 +130,9 @@ class Notes(WithFile):
         network, nodes = self.up("--like", "anvil", *ONE_VALIDATOR)
         rpc = nodes["cn1"]
         receipt = send(rpc, to=DEV1)
-        packed = rpc("anvil_dumpState")
+        packed, state = rpc("anvil_dumpState"), dump(rpc)
+        [entry] = state["transactions"]
+        replaced = entry | {"block_hash": word(5), "info": entry["info"] | {"transaction_hash": word(6)}}
         rpc("anvil_loadState", packed)
         self.assertEqual(notes(network), "")
         rpc("anvil_reset")
@@ -138,12 +140,28 @@ class Notes(WithFile):
         rpc("anvil_loadState", packed)
         self.assertEqual((rpc("eth_getTransactionReceipt", receipt["transactionHash"]), rpc.head("number"), notes(network)), (receipt, 1, ""))
         rpc("anvil_reset")
-        rpc("evm_setAutomine", False)
-        outdated = rpc.pay()
-        rpc("anvil_loadState", packed)
-        self.assertRegex(notes(network), f"dropped the pending transaction {outdated}.*nonce")
+        rpc("anvil_loadState", encoded(state | {"transactions": [*state["transactions"], replaced]}))
+        self.assertIn("replaced blocks", notes(network))
         rpc("anvil_reset")
         self.assertEqual(notes(network), "")
+
+    def test_a_load_that_loses_a_pending_transaction_is_an_error(self):
+        rpc = self.start()
+        send(rpc, to=DEV1)
+        state = dump(rpc)
+        rpc("anvil_reset")
+        rpc("evm_setAutomine", False)
+        poor = state["accounts"] | {DEV1.lower(): {"nonce": 0, "balance": "0x0", "code": "0x", "storage": {}}}
+        for sender, change in ((DEV0, {}), (DEV1, {"accounts": poor})):
+            pending = rpc.pay(sender)
+            self.assertIn(pending, rpc.answer("anvil_loadState", encoded(state | change))["error"]["message"])
+            self.assertEqual((rpc.head("number"), rpc("eth_getTransactionByHash", pending)["hash"]), (0, pending))
+            rpc("anvil_dropTransaction", pending)
+        pending = rpc.pay(DEV1, gas=hex(20_000_000))
+        self.assertIs(rpc("anvil_loadState", encoded(state)), True)
+        self.assertEqual((rpc.head("number"), rpc("eth_getTransactionByHash", pending)["hash"]), (1, pending))
+        small = state | {"block": state["block"] | {"gas_limit": 1_000_000}}
+        self.assertIn(pending, rpc.answer("anvil_loadState", encoded(small))["error"]["message"])
 
 
 class WithoutATool(WithFile):

@@ -25,7 +25,7 @@ class Shapes(WithFile):
         self.assertEqual(len(self.logs), 3)
 
     def expect_logs(self, expected):
-        """Loads, extends and saves the state twice. Returns what the first start has printed."""
+        """Loads, extends and saves the state twice."""
         self.file.write_text(json.dumps(self.state))
         command, printed = [program_path(), "anvil", *ONE_NODE, "--state", self.file], ""
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
@@ -42,7 +42,6 @@ class Shapes(WithFile):
             self.assertEqual([block(rpc, log["blockNumber"])["hash"] for log in expected], [log["blockHash"] for log in expected])
             saved = self.stop()
             self.assertEqual((saved["blocks"][:len(self.blocks)], saved["transactions"][:3]), (self.blocks, self.entries))
-        return printed
 
     def test_a_replaced_block_does_not_become_the_head(self):
         for height, change in [(3, {"mixHash": word(5)}), (3, {"timestamp": "0x5"}), (0, {"timestamp": "0x6"})]:
@@ -60,19 +59,17 @@ class Shapes(WithFile):
         self.state["historical_states"] = {}
         self.expect_logs(self.logs)
 
-    def test_an_unreadable_empty_block_is_reported_and_kept(self):
-        del self.blocks[0]["header"]["miner"]
-        self.assertRegex(self.expect_logs(self.logs), r"1 block cannot be read.*blocks\[0\].header.miner")
-
-    def test_a_transaction_that_cannot_be_served_fails_the_load(self):
+    def test_a_block_or_transaction_that_cannot_be_served_fails_the_load(self):
         blocks, entries = self.blocks, self.entries
-        unreadable = blocks[3] | {"header": blocks[3]["header"] | {"miner": None}}
+        unreadable = [one | {"header": one["header"] | {"miner": None}} for one in blocks]
         _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE)
         head = block(rpc)
         for change, cause in [
             ({"blocks": []}, "it has no blocks"), ({"blocks": [blocks[0], blocks[1], blocks[3]]}, "its block 2 is missing"),
             ({"blocks": blocks[3:], "transactions": [entries[0], entries[2]]}, "its block 1 is missing"),
-            ({"blocks": [*blocks[:3], unreadable]}, "header.miner"), ({"transactions": entries[1:]}, "block 1 has no receipt"),
+            ({"blocks": [*blocks[:3], unreadable[3]]}, "header.miner"), ({"transactions": entries[1:]}, "block 1 has no receipt"),
+            ({"blocks": [unreadable[0], *blocks[1:]]}, "blocks[0].header.miner"),
+            ({"blocks": [blocks[0], unreadable[1], *blocks[2:]], "transactions": entries[1:]}, "blocks[1].header.miner"),
             ({"transactions": [entries[0] | {"receipt": {}}, *entries[1:]]}, "block 1: transaction"),
         ]:
             with self.subTest(cause):

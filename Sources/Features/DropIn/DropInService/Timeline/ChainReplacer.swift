@@ -48,7 +48,7 @@ final class ChainReplacer: Sendable {
     }
 
     /// Tells the user what a load has left out. The load has happened, so this cannot make it fail.
-    func note(_ lines: [String]) {
+    private func note(_ lines: [String]) {
         for line in lines { node.log.warning("\(line)") }
         do { try node.loadNotes.add(lines) } catch {
             node.log.error("cannot save the notes about a load: \(error.readableDescription)")

@@ -95,6 +95,7 @@ struct StateLoading: Sendable {
             changes.append(.timestampInterval(seconds: seconds))
         }
         let kept: [(hash: Hash32, envelope: Bytes)] = try await node.attachingSidecars(to: pending?.envelopes ?? [])
+        try await requireStillValid(kept.map(\.hash), after: dump, over: current)
         try await replacer.replace(
             with: .genesis(fork: fork, state: dump.merged(over: current, above: genesis.origin?.pin)), then: changes
         ) { if let pending { try await requireNoWork(besides: pending) } }
@@ -111,7 +112,28 @@ struct StateLoading: Sendable {
             envelopes: try await node.addingTransactionsOfAbsentNodes(to: own.envelopes))
     }
 
-    /// The dump may have used the nonce of a transaction, or lowered its sender's balance.
+    /// Refuses a dump that has used the nonce of a pending transaction, or leaves its sender too little for it.
+    private func requireStillValid(_ pending: [Hash32], after dump: AnvilDump, over current: AnvilDump) async throws {
+        guard !pending.isEmpty else { return }
+        let included: Set<Hash32> = try dump.transactionHashes()
+        let loaded: [Address: GenesisAccount] = Dictionary(dump.accounts.map { ($0.address, $0) }) { $1 }
+        let balances: [Address: UInt256] = Dictionary(current.accounts.map { ($0.address, $0.balance) }) { $1 }
+        for hash in pending where !included.contains(hash) {
+            guard let sent = await context.node.pendingTransaction(hash), let account = loaded[sent.sender] else {
+                continue
+            }
+            let cost: UInt256 = sent.transaction.costMax ?? .max
+            let isOutdated: Bool = account.nonce > sent.transaction.nonce
+            // With some settings, a pool keeps a transaction that its sender cannot pay for.
+            guard isOutdated || (account.balance < cost && cost <= balances[sent.sender] ?? 0) else { continue }
+            throw RPCError.server(
+                "nothing was loaded, because the pending transaction \(hash) would be lost: in the dump, "
+                    + (isOutdated ? "its nonce is used" : "its sender cannot pay for it")
+                    + ". Drop it first, with anvil_dropTransaction or anvil_dropAllTransactions")
+        }
+    }
+
+    /// Only the new chain's pool knows all reasons to refuse one, such as a lower gas limit.
     private func submitAgain(_ transactions: [(hash: Hash32, envelope: Bytes)]) async throws {
         var dropped: [String] = []
         for (hash, envelope) in transactions {
@@ -124,7 +146,7 @@ struct StateLoading: Sendable {
         guard let first = dropped.first else { return }
         let rest: String =
             dropped.count == 1 ? "" : ", and \(dropped.count - 1) more in the log of \(node.settings.name)"
-        replacer.note(["anvil_loadState has dropped the pending transaction \(first)\(rest)"])
+        throw RPCError.server("the state was loaded, but it has dropped the pending transaction \(first)\(rest)")
     }
 
     /// The next chain would lack the transactions and cheat codes that were accepted while it was being prepared.
