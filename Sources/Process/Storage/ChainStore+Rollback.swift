@@ -144,9 +144,11 @@ extension StoreView {
         while done < flushedHeight,
             let height = try heightWithTransactions(in: done + 1...flushedHeight, isLowest: true)
         {
-            guard let block = try block(at: height) else { throw missing("block \(height)") }
+            guard let transactions = try tables.blocks.transactions(at: height) else {
+                throw missing("block \(height)")
+            }
             try tables.logs.delete(try tables.blocks.receipts(at: height)?.logAddresses ?? [], at: height)
-            for (prefix, position) in block.transactions.indexEntries {
+            for (prefix, position) in transactions.indexEntries {
                 try tables.state.forgetTransaction(prefix: prefix, height: height, position: position)
             }
             done = height

@@ -171,7 +171,7 @@ class FrozenParent(Tree):
         self.firetower("reset", "--child", SHOP)
         self.assertEqual((self.gold_of(self.owner), self.gold_of(heir), self.parent.eth.get_balance(heir)), (995, 5, KLAY))
         self.assertEqual(art.functions.ownerOf(3).call(), self.owner)
-        self.assertEqual(self.parent.eth.get_balance(self.friend), sum(klay))
+        self.assertAlmostEqual(self.parent.eth.get_balance(self.friend), sum(klay), delta=KLAY // 100, msg="less the fees of `reset`")
 
 
 class BothFrozen(Tree):

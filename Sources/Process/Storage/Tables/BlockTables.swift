@@ -288,6 +288,12 @@ final class BlockTables {
         return try transactions(at: height, positions: [position]).first
     }
 
+    /// It does not decode the header, which may be another client's.
+    func transactions(at height: Height) throws(StorageError) -> [Transaction]? {
+        guard let body = try body(at: height) else { return nil }
+        return try decodeList(body, max: body.count, "body of block \(height)")
+    }
+
     /// The transactions at these ascending positions, as far as the block has them, without decoding the others.
     func transactions(at height: Height, positions: [Int]) throws(StorageError) -> [Transaction] {
         guard let body = try body(at: height) else { return [] }
