@@ -62,7 +62,9 @@ package final class ChainReplacement: Sendable {
     ///
     /// - Parameter names: Completes the draft once the nodes have stopped, and returns the paths to replace.
     package func commitAfterStopping(_ names: () throws -> [String]) async throws {
-        if System.exists(folder.recordPath) { try await folder.down { _ in } }
+        if System.exists(folder.recordPath), try await !LocalNetwork(folder).isStoppedComposeProject() {
+            try await folder.down { _ in }
+        }
         let lock: FolderLock = try FolderLock(folder)
         defer { _ = lock }
         // Without a record, only the processes show what runs. Another command may also have started a node since.
