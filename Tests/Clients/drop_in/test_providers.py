@@ -135,7 +135,8 @@ class Providers(unittest.TestCase):
             return (200, {}, refusal({}, -32005, "limit exceeded")) if isinstance(request, list) and len(request) > 3 else None
 
         def logs(call):
-            if call["method"] != "eth_getLogs" or int(call["params"][0]["toBlock"], 16) - int(call["params"][0]["fromBlock"], 16) < 2:
+            query = call["params"][0] if call["method"] == "eth_getLogs" else {}
+            if "toBlock" not in query or int(query["toBlock"], 16) - int(query["fromBlock"], 16) < 2:
                 return None
             return refusal(call, -32600, "the block range is too wide")
 
@@ -146,6 +147,17 @@ class Providers(unittest.TestCase):
             self.expect_logs(rpc)
             found = {one["id"]: int(one["result"], 16) for one in requests.post(rpc.url, json=calls, timeout=DEADLINE).json()}
             self.assertEqual(found, {f"n{slot}": slot + 10 for slot in range(1, 6)})
+
+    def test_the_gateway_splits_a_range_with_any_tag_and_alias(self):
+        node = start_anvil(self.addCleanup, *ONE_NODE, "--slots-in-an-epoch", "1")[1]
+        node("anvil_setCode", CONTRACT, STORE)
+        for number in range(6):
+            store(node, number, 1)
+        limited = self.enterContext(gateway(program_path(), "--upstream", node.url, "--fault", "log-range limit=2"))
+        front = self.gateway(limited.url)
+        for method, tag in itertools.product(("eth_getLogs", "kaia_getLogs"), ("safe", "finalized", "pending")):
+            query = {"fromBlock": "earliest", "toBlock": tag}
+            self.assertEqual(front(method, query), node(method, query), (method, tag))
 
     def test_limits_and_throttling_are_outlasted_whatever_their_code_and_text(self):
         for code in (-32000, -32008, -32012, -32603):
@@ -236,6 +248,28 @@ class Providers(unittest.TestCase):
             rpc = self.fork(provider.url)
             self.assertEqual(rpc("eth_getLogs", {"fromBlock": "0x0", "toBlock": "latest"}), receipt["logs"] + later["logs"])
             self.assertEqual(rpc("eth_getLogs", {"blockHash": later["blockHash"]}), later["logs"])
+
+    def test_a_part_of_a_blocks_logs_is_completed_before_it_is_cached(self):
+        node, cache = start_anvil(self.addCleanup, *ONE_NODE, "--no-mining")[1], temporary_folder(self.addCleanup) / "cache.sqlite"
+        # Both logs have the same bits in the bloom.
+        node("anvil_setCode", CONTRACT, "0x60006000a0")
+        for _ in range(2):
+            node.pay(to=CONTRACT)
+        node("evm_mine")
+        logs = node("eth_getLogs", {"fromBlock": "0x0"})
+        provider = self.provider(node, on_call=lambda call: {"result": logs[:1]} if call["method"] == "eth_getLogs" else None)
+        for options in (["-f", provider.url], ["--offline"]):
+            rpc = self.cached_fork(cache, *options)
+            for query in ({"fromBlock": "0x0", "toBlock": "0x1"}, {"blockHash": logs[1]["blockHash"]}):
+                self.assertEqual(rpc("eth_getLogs", query), logs, (options, query))
+
+    def test_a_short_key_is_removed_from_errors(self):
+        provider = self.provider()
+        front = self.gateway(f"{provider.url}/1?key=k3y")
+        for status in (200, 401):
+            provider.on_request = lambda path, call, status=status: (status, {}, refusal(call, -32000, path)) if "getCode" in str(call) else None
+            found = requests.post(front.url, json={"id": 1, "method": "eth_getCode", "params": []}, timeout=DEADLINE).json()
+            self.assertEqual((found["id"], found["error"]["message"]), (1, "/…?key=…"))
 
     def test_the_nonce_of_a_pruned_node_is_neither_returned_nor_cached(self):
         provider, calls = self.provider(), [("eth_getTransactionCount", DEV0, tag) for tag in ("latest", "0x2")]
