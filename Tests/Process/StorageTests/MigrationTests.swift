@@ -110,7 +110,7 @@ struct `A store of an earlier version` {
                 copies.append(Result { try scratch.copyDatabase(name, to: copy) }.map { copy })
             })
         _ = try Migration.run(on: database, context)
-        #expect(copies.count == 5)
+        #expect(copies.count == 6)
         for copy in copies { try expectConversion(of: copy.get(), chain, from: version) }
     }
 
