@@ -4,7 +4,7 @@ package import Primitives
 
 /// How a fork reaches its origin. A manifest's `fork` and a network's `origin.json` have these keys.
 public struct ForkSettings: Hashable, Sendable {
-    /// It and the headers may hold keys, so they are stored nowhere but in `origin.json`.
+    /// It and the headers may hold keys, so they are stored only in `origin.json` and in savepoints.
     public var url: String? { didSet { if url != oldValue { fallbackURLs = [] } } }
     /// Further URLs of the same chain. Another `url` may be another chain, so it clears them.
     public var fallbackURLs: [String] = []

@@ -13,7 +13,8 @@ from support.constants import STRANGER
 OTHERS = {
     "anvil", "apply-recovery", "bench", "bridge status", "challenger", "completions", "delay", "dogecoin status", "down", "example",
     "explain", "faults save", "faults show", "fork export", "heal", "help", "kill", "logs", "partition", "pause", "prepare", "relay",
-    "reserve status", "reset", "restart", "resume", "resync", "run", "skew", "solver", "start", "stop", "task list", "trace", "up", "watch",
+    "reserve status", "reset", "restart", "restore-savepoint", "resume", "resync", "run", "skew", "solver", "start", "stop",
+    "task list", "trace", "up", "watch",
     *(f"channel {name}" for name in ("down", "invoice", "kill", "run", "start", "status")),
     *(f"gateway {name}" for name in ("faults", "fee-spike", "log", "reorg", "run", "set", "status")),
     *(f"plasma {name}" for name in ("coins", "down", "history", "kill", "run", "start", "status", "watch")),

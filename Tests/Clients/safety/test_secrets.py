@@ -47,6 +47,7 @@ class Values:
     scenario = property(lambda self: self.file("scenario.json", json.dumps(SCENARIO).encode()))
     manifest = property(lambda self: self.test.manifest(rpcToken=TOKEN, mnemonic=PRIVATE_MNEMONIC, automine=None))
     transaction = property(lambda self: self.test.pay())
+    savepoint = property(lambda self: self.test.owner("testnet_savepoint"))
     fault = property(lambda self: client(self.test.folder, "rn1")("ranger_getFaults")[0]["id"])
     coin = property(lambda self: self.test.json("reserve status")["address"])
     plasma_coin = property(lambda self: re.search(r"0x\w{8}", self.test.command("plasma coins bob").output)[0])

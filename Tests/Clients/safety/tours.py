@@ -50,6 +50,7 @@ FORK = f"""
     load --tps 10 --duration 200ms --senders 2
     vote block.gaslimit 90000000
     rollback 5
+    restore-savepoint {{savepoint}}
     delay all 1ms
     partition cn1 / rn1
     heal

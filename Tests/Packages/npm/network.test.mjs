@@ -40,6 +40,19 @@ describe("a network with the default options", () => {
     assert.equal(await network.rpc("eth_getBalance", [to, "latest"], { node: "rn2" }), "0xff");
   });
 
+  test("restores the chain, nodes and settings after an isolated test, also one that throws", async () => {
+    const account = `0x${"78".repeat(20)}`;
+    const body = async () => {
+      await network.rpc("anvil_setBalance", [account, 5n]);
+      await network.rpc("evm_setAutomine", [false]);
+      await network.killNode("cn1");
+      throw new RangeError("the test has failed");
+    };
+    await assert.rejects(network.isolated(body), RangeError);
+    const read = () => Promise.all([network.rpc("eth_getBalance", [account, "latest"]), network.rpc("anvil_getAutomine")]);
+    assert.deepEqual(await network.isolated(read), ["0x0", true]);
+  });
+
   test("continues without a node, which catches up later", async () => {
     for (const end of [network.stopNode, network.killNode]) {
       await end("cn2");

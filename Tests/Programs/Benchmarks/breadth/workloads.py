@@ -78,9 +78,11 @@ def isolated_test(package: firetower.Network) -> None:
     try:
         with package.isolated():
             package.rpc("evm_mine")
-    except KeyError as field:
+    except firetower.FiretowerError as error:
         # The package is always this checkout's, also for a baseline.
-        raise Unsupported(f"the Python package needs the field {field} of `status --json`") from field
+        if any(method["name"] == "testnet_savepoint" for method in package.rpc("rpc.discover")["methods"]):
+            raise
+        raise Unsupported("the Python package needs testnet_savepoint") from error
 
 
 def with_accounts(count: int) -> dict[str, Any]:
