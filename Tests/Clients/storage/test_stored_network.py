@@ -6,6 +6,7 @@ import unittest
 
 from support.blob_transactions import Sidecar
 from support.client import Client, block
+from support.constants import DEV1
 from support.network import Network
 from support.paths import STORES
 
@@ -167,3 +168,15 @@ class UnfinishedReplays(unittest.TestCase):
                 receipts = [network.clients[1]("eth_getTransactionReceipt", sent) for sent in stored(release, "discarded.json")]
                 self.assertEqual([(one["status"], one["blockNumber"]) for one in receipts], [("0x1", "0x2")] * 2 + [("0x1", "0x3")])
                 self.assertEqual(list(network.folder.glob("*/data/replay.rlp")), [])
+
+
+class EscrowRefunds(unittest.TestCase):
+    """A forced exit has refunded 8 KLAY that account 1 had sent through the bridge of a child's reward token."""
+
+    def test_the_blocks_replay_under_the_amendment(self):
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("escrow-refunds")
+            network.run("resync", "rn1")
+            network.nodes["rn1"].reach(int(network.clients[0]("eth_blockNumber"), 16))
+            self.assertEqual(int(network.clients[1]("eth_getBalance", DEV1, hex(56)), 16), 9_999_999_934_817_525_335_812)
+            self.assertEqual(network.clients[1]("ranger_getFaults"), [])
