@@ -320,9 +320,9 @@ let featureServices: [Target] = [
     shell(
         "CourtService",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "ChainAccess",
-            "CourtContracts", "CourtAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC", "Configuration",
-            "JSON", "ChainClient", "NodeHost", .logging,
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "ChainAccess", "CourtContracts", "CourtAgents", "Coordination", "RPCServer", "NodeAPI", "EthRPC",
+            "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     // `economy_` methods.
     shell(
