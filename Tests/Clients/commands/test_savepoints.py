@@ -23,10 +23,12 @@ SETTERS: list[tuple[Any, ...]] = [
     ("anvil_setBalance", STRANGER, hex(KLAY)), ("anvil_addBalance", STRANGER, "0x1"), ("anvil_setNonce", STRANGER, "0x9"),
     ("anvil_setCode", CONTRACT, "0x00"), ("anvil_setStorageAt", CONTRACT, "0x1", word(1)),
     ("anvil_impersonateAccount", STRANGER), ("anvil_stopImpersonatingAccount", FRIEND), ("anvil_autoImpersonateAccount", True),
-    ("anvil_setIntervalMining", 3_600), ("evm_setAutomine", False), ("anvil_setCoinbase", STRANGER),
+    ("evm_setAutomine", False), ("anvil_setCoinbase", STRANGER),
     ("anvil_setBlockGasLimit", hex(20_000_000)), ("evm_increaseTime", DAY), ("anvil_setBlockTimestampInterval", 7), ("evm_mine",),
     ("anvil_setNextBlockTimestamp", 4_000_000_000), ("anvil_setNextBlockPrevRandao", word(7)),
-    ("anvil_setNextBlockBaseFeePerGas", "0x7")]
+    ("anvil_setNextBlockBaseFeePerGas", "0x7"),
+    # Last, because with an interval, a time jump waits for a block with the relayers' transactions.
+    ("anvil_setIntervalMining", 3_600)]
 
 # The other methods that need the token, without their namespaces.
 OTHER_METHODS = {
@@ -137,9 +139,9 @@ class Isolation(unittest.TestCase):
             self.assertLess(Client(chain.url).head("timestamp"), int(head["timestamp"], 16) + DAY // 2)
         latest = block(Client(root.url))
         self.assertEqual(latest["gasLimit"], head["gasLimit"])
-        self.assertNotIn(latest["miner"], [STRANGER])
-        self.assertNotEqual((latest["mixHash"], latest["baseFeePerGas"]), (word(7), "0x7"))
-        # Both directions still work, so the parent's registry has accepted the child's new era.
+        self.assertNotEqual(latest["miner"], STRANGER)
+        self.assertNotEqual(latest["mixHash"], word(7))
+        # The chains are still connected.
         wait_until("the registry has the child's era", lambda: root.rpc("council_children")[0]["era"] != "0x0")
         root.run("fund", FRIEND, "1", "--child", "shop")
         self.assertEqual(self.balance(child, FRIEND), KLAY)
