@@ -64,6 +64,10 @@ extension FiledChain {
         try read { view throws(StorageError) in try view.entries(query) }
     }
 
+    package func entries(at height: Height) throws(ChainReadError) -> [AddressEntry] {
+        try read { view throws(StorageError) in try view.entries(at: height) }
+    }
+
     package func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(ChainReadError) -> Answer {

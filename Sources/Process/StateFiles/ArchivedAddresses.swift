@@ -11,20 +11,22 @@ import Validation
 struct ArchivedAddresses {
     private var entries: [Address: [AddressEntry]] = [:]
 
-    /// - Parameter trace: The outermost call of the transaction at a position. Nil if there is no valid trace, in which
-    ///   case a search that reaches the block traces it again, and reports why it cannot.
-    mutating func add(_ dumped: DumpedBlock, trace: (Int) -> CallTracer.Call?) {
+    /// - Parameter entry: The item of `transactions` for a position.
+    mutating func add(_ dumped: DumpedBlock, entry: (Int) throws(ChainReadError) -> JSONValue) throws(ChainReadError) {
         let transactions: [Transaction] = dumped.block.transactions
         var block: BlockAddresses = .init(
             at: dumped.block.header.number, transactions, senders: dumped.senders, receipts: dumped.receipts)
         var isComplete: Bool = true
         for position in transactions.indices where block.runsCode(at: position) {
-            guard let call = trace(position) else {
+            let item: JSONValue = try entry(position)
+            // A search that reaches the block reads an invalid trace again, and reports it.
+            guard let changes = try? DumpedChanges.of(transactions[position], entry: item) else {
                 isComplete = false
                 continue
             }
-            for (address, creator) in call.changedAccounts(by: transactions[position]) {
-                block.add(changed: address, at: position, isCreation: creator != nil)
+            let created: Set<Address> = Set(changes.created)
+            for address in changes.accounts {
+                block.add(changed: address, at: position, isCreation: created.contains(address))
             }
         }
         if !isComplete { block.addUnknownChanges() }
@@ -75,7 +77,9 @@ extension StateArchive {
         var index: ArchivedAddresses = .init()
         for height in try heights() {
             let dumped: DumpedBlock = try block(at: height)
-            index.add(dumped) { try? calls(of: dumped.block.transactions[$0].hash) }
+            try index.add(dumped) { position throws(ChainReadError) in
+                try entry(of: dumped.block.transactions[position].hash) { $0 } ?? .null
+            }
         }
         do { try add(index.records) } catch { throw .unreadable("cannot index the loaded blocks: \(error)") }
     }

@@ -164,6 +164,10 @@ struct ArchivedChain: ChainReader {
         return query.result(among: try archive.entries(of: query.address) + own)
     }
 
+    func entries(at height: Height) throws(ChainReadError) -> [AddressEntry] {
+        isArchived(height) ? [.unknownChanges(at: height)] : try base.entries(at: height)
+    }
+
     func overrides(above height: Height) throws(ChainReadError) -> [Override] { try base.overrides(above: height) }
 
     func overrides(at height: Height) throws(ChainReadError) -> [Override] { try base.overrides(at: height) }

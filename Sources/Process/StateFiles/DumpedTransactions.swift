@@ -27,6 +27,7 @@ struct DumpedTransactions: Sendable {
         let calls: [CallTracer.Call?] =
             block.header.number > context.chain.oldestState
             ? try Self.calls(in: block, on: state, context, within: .after(traceTimeout)) : senders.map { _ in nil }
+        let untraced: [Int: DumpedChanges] = try DumpedChanges.ofUntraced(in: block, calls, context.chain)
         for (index, transaction) in block.block.transactions.enumerated() {
             let (receipt, call): (Receipt, CallTracer.Call?) = (receipts[index], calls[index])
             let created: Address? =
@@ -42,7 +43,8 @@ struct DumpedTransactions: Sendable {
                 "nonce": .integer(transaction.nonce), "gas_used": .integer(gas),
             ]
             let item: JSONValue = [
-                "info": info, "receipt": Self.json(receipt), "block_hash": .string(block.hash.hex),
+                "info": info.setting(untraced[index]?.fields ?? [:]), "receipt": Self.json(receipt),
+                "block_hash": .string(block.hash.hex),
                 "block_number": .integer(block.header.number),
             ]
             items.append(item.dumpText)

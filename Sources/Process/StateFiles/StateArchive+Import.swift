@@ -149,7 +149,7 @@ extension StateArchive {
                     numbers[Key.transaction(hash)] = [height, UInt64(place), UInt64(indices[place])]
                 }
             }
-            addresses.add(block) { try? DumpedCalls.outermost(ofEntry: entries[indices[$0]]) }
+            try addresses.add(block) { entries[indices[$0]] }
             served.formUnion(indices)
             foreign += block.foreignCount
         }

@@ -118,10 +118,13 @@ package final class StateArchive: Sendable {
 
     /// Nil unless the file has a trace of this transaction.
     func calls(of transaction: Hash32) throws(ChainReadError) -> CallTracer.Call? {
+        try entry(of: transaction) { try DumpedCalls.outermost(ofEntry: $0) } ?? nil
+    }
+
+    /// Reads its item of `transactions`. Nil if it is in none of the file's blocks.
+    func entry<Value>(of transaction: Hash32, _ read: (JSONValue) throws -> Value) throws(ChainReadError) -> Value? {
         guard let index = (try list(Key.transaction(transaction)) as [UInt64]).last else { return nil }
-        return try decoded(Key.item(index, of: .transactions)) {
-            try DumpedCalls.outermost(ofEntry: JSONValue(dumpText: $0))
-        } ?? nil
+        return try decoded(Key.item(index, of: .transactions)) { try read(JSONValue(dumpText: $0)) }
     }
 
     func state(after block: Hash32) throws(ChainReadError) -> DumpedState? {

@@ -117,10 +117,13 @@ class Index(WithFile):
         rpc = self.start()
         self.assertEqual(read(rpc), expected)
 
-    def test_it_needs_no_earlier_state(self):
-        rpc = start(self.addCleanup, "--prune-history", "16")
+    def test_it_needs_neither_earlier_states_nor_saved_traces(self):
+        rpc = self.start("--prune-history", "16")
         read, expected = self.fill(rpc)
         for _ in range(20):
             rpc("evm_mine")
         self.assertIn("error", rpc.answer("eth_getBalance", STRANGER, "0x2"))
         self.assertEqual(read(rpc), expected)
+        rpc("testnet_flushState")
+        self.assertEqual([entry["info"]["traces"] for entry in self.stop()["transactions"]], [[], []])
+        self.assertEqual(read(self.start()), expected)

@@ -82,6 +82,9 @@ public protocol ChainReader: StateHistory {
     /// Reads the index by address.
     func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry]
 
+    /// What the index by address has of one block, in no order.
+    func entries(at height: Height) throws(ChainReadError) -> [AddressEntry]
+
     /// How often the chain has gone back since this node started. From memory, as `headHeight`.
     var rollbacks: RollbackHistory { get }
 
@@ -222,6 +225,8 @@ extension ChainReader {
     public func entries(_ query: AddressQuery) throws(ChainReadError) -> [AddressEntry] {
         throw .notRetained("this chain has no index by address")
     }
+
+    public func entries(at height: Height) throws(ChainReadError) -> [AddressEntry] { [.unknownChanges(at: height)] }
 
     public func inheritsStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool { false }
 

@@ -1,5 +1,5 @@
 internal import Chain
-internal import Primitives
+package import Primitives
 package import Validation
 
 /// The index by address of the flushed blocks.
@@ -12,7 +12,7 @@ final class AddressIndexTable {
 
     private let insert, countRows, forget: Statement
     private let segmentThrough, segmentAbove: Statement
-    private let readAscending, readDescending: Statement
+    private let readAscending, readDescending, readBlock: Statement
 
     init(_ database: Database) {
         insert = database.prepare(
@@ -33,6 +33,11 @@ final class AddressIndexTable {
             """
         readAscending = database.prepare(select)
         readDescending = database.prepare(select + " DESC")
+        readBlock = database.prepare(
+            """
+            SELECT height, position, nonce, is_creation, address FROM address_transactions
+            WHERE segment = ?1 AND height = ?2
+            """)
     }
 
     /// The segment for the blocks from `height` on. It stays the same while their rows are written, and after a crash.
@@ -68,9 +73,7 @@ final class AddressIndexTable {
         while let current = next, current <= heights.upperBound, found.count < query.count {
             read.bind(1, current).bind(2, query.address).bind(3, heights.lowerBound).bind(4, heights.upperBound)
             try read.rows { row in
-                let entry: AddressEntry = .init(
-                    query.address, height: row.uint64(0), position: row.int64(1) < 0 ? nil : Int(row.int64(1)),
-                    nonce: row.isNull(2) ? nil : row.uint64(2), isCreation: row.int64(3) != 0)
+                let entry: AddressEntry = .init(query.address, row)
                 guard found.count < query.count || found.last?.height == entry.height else { return false }
                 if query.matches(entry) { found.append(entry) }
                 return true
@@ -83,6 +86,24 @@ final class AddressIndexTable {
         }
         return found
     }
+
+    /// It scans the block's segment.
+    func entries(at height: Height) throws(StorageError) -> [AddressEntry] {
+        var found: [AddressEntry] = []
+        try readBlock.bind(1, try segment(through: height) ?? 0).bind(2, height).rows { row throws(StorageError) in
+            found.append(AddressEntry(try row.address(4), row))
+            return true
+        }
+        return found
+    }
+}
+
+extension AddressEntry {
+    fileprivate init(_ address: Address, _ row: Statement) {
+        self.init(
+            address, height: row.uint64(0), position: row.int64(1) < 0 ? nil : Int(row.int64(1)),
+            nonce: row.isNull(2) ? nil : row.uint64(2), isCreation: row.int64(3) != 0)
+    }
 }
 
 extension [AddressEntry] {
@@ -91,6 +112,11 @@ extension [AddressEntry] {
 }
 
 extension StoreView {
+    package func entries(at height: Height) throws(StorageError) -> [AddressEntry] {
+        guard height > flushedHeight else { return try tables.addresses.entries(at: height) }
+        return recent.first { $0.height == height }?.addressEntries ?? []
+    }
+
     package func entries(_ query: AddressQuery) throws(StorageError) -> [AddressEntry] {
         var found: [AddressEntry] = []
         if query.heights.lowerBound <= flushedHeight {
