@@ -329,6 +329,8 @@ import Testing
             #expect(reply.status == 429)
             #expect(try reply.json()["error"]?["code"]?.int64 == -32005)
             #expect(try await world.post(chainID).text == answer)
+            world.node.set { $0.hangs = false }
+            #expect(try await client.reply().status == 200)
             try await client.close()
             while try await world.post(#"{"jsonrpc":"2.0","id":1,"method":"eth_gasPrice"}"#).status == 429 {}
         }
