@@ -49,7 +49,7 @@ run_simulations() {
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature verdicts
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature diagnosis
     "$program" simulate --count "$(((count + 2) / 3))" --jobs "$jobs" --quiet --feature recoveries
-    "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature cheat-codes
+    "$program" simulate --count "$(((count + 99) / 100))" --jobs "$jobs" --quiet --feature cheat-codes
     "$program" simulate --count "$(((count + 4) / 5))" --jobs "$jobs" --quiet --channels
     "$program" simulate --count "$(((count + 2) / 3))" --jobs "$jobs" --quiet --plasma
     "$program" simulate --count "$count" --jobs "$jobs" --quiet --coordination

@@ -204,8 +204,9 @@ class Nodes(Case):
     def test_an_absent_validator_cannot_bring_back_a_dropped_transaction(self):
         cn1, _, _, cn4, _ = self.nodes
         cn1("evm_setAutomine", False)
+        fees = {"maxFeePerGas": hex(10**12), "maxPriorityFeePerGas": hex(10**9)}
         for leave, comes_back in ((("pause", "cn4"), [("resume", "cn4")]), (("stop", "cn4"), [("down",), ("up",)])):
-            sent = cn4.pay()
+            sent = cn4.pay(**fees)
             self.network.run("wait")
             self.network.run(*leave)
             self.assertEqual(cn1("anvil_dropTransaction", sent), sent)
@@ -213,7 +214,7 @@ class Nodes(Case):
                 self.network.run(*command)
             cn1("anvil_mine", 4)
             self.expect_balance(self.nodes, 0)
-        self.assertEqual(cn4.pay(), sent)
+        self.assertEqual(cn4.pay(**fees), sent)
         cn1("evm_mine")
         self.expect_balance(self.nodes, 1)
         self.network.run("status", "--check")

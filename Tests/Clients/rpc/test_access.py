@@ -33,6 +33,7 @@ READS = re.compile(
     r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"
     r"|anvil_getBlob(ByHash|sByTransactionHash)$|personal_(ecRecover|listAccounts)$"
     r"|testnet_(clockSkew|conflicts|dryRun|explain|injection\w+|listFaults|network|snapshotContent|timings|wait|waitForEvent)$"
+    r"|testnet_selectTransactions$"
 )
 
 
@@ -219,6 +220,11 @@ class Hardened(Transports):
         for send in (self.http(url), self.websocket(url, BEARER), self.relay(url, "cn1")):
             self.assert_refuses(send, names, names, UNKNOWN_METHOD)
             self.assert_refuses_privileged_transactions(network, send, UNKNOWN_METHOD)
+        # It still follows the drops of other nodes.
+        Client(network.url)("evm_setAutomine", False)
+        queued = Client(url)("eth_sendRawTransaction", transfer(network, own_key(network)).to_0x_hex())
+        Client(network.url)("anvil_dropAllTransactions")
+        self.assertIsNone(Client(url)("eth_getTransactionByHash", queued))
 
     def test_the_relay_grants_nothing_that_its_node_lacks(self):
         network = self.enterContext(Network(council=1, rangers=1))

@@ -77,7 +77,7 @@ import Validation
 
     @Test func `a batch has the pending overrides after a serial in their order of arrival`() {
         var pending = PendingOverrides(head: 0)
-        let arrived = [9, 5, 7, 3].map { Override(id: $0, .baseFee(1)) }
+        let arrived = [9, 5, 7, 3].map { Override(id: $0, .addedBalance(.zero, 1)) }
         _ = pending.add(arrived, pendingAt: 0)
         pending.sealed([arrived[2]], at: 1)
         let batches: [OverrideBatch] = [0, 2, 4].map { pending.batch(after: $0, head: 1, informed: []) }
