@@ -59,11 +59,9 @@ extension Gateway {
                 // A plain copy would lose the conditions, and a transaction with a receipt is already in a block.
                 guard call.name != "eth_sendRawTransactionConditional", !call.traits.hasReceipts else { continue }
                 let isSigned: Bool = call.traits.submission == .signed
+                let lookUp: RawRequest = .init("eth_getRawTransactionByHash", result)
                 // A provider without this method cannot be replicated, and the transaction was accepted all the same.
-                let raw: JSONValue? =
-                    isSigned
-                    ? call[0]
-                    : try? await upstreams.result(of: RawRequest("eth_getRawTransactionByHash", result), from: source)
+                let raw: JSONValue? = isSigned ? call[0] : try? await upstreams.result(of: lookUp, from: source)
                 if let raw, !raw.isNull { accepted.append(isSigned ? raw : await attachingSidecar(of: call, to: raw)) }
             } else if isRepeated, let hash = call.transactionHash, let error = responses[index]["error"],
                 ProviderError(json: error).cause != .execution, responses[index].error?.code != Self.receiptTimeoutCode,
