@@ -103,7 +103,9 @@ actor Host {
         gate: WorkGate, requestsFile: RequestsFile, injections: InjectionJournal, sidecarStore: SidecarStore,
         log: Logger
     ) {
-        (self.gate, self.requestsFile, self.injections) = (gate, requestsFile, injections)
+        self.gate = gate
+        self.requestsFile = requestsFile
+        self.injections = injections
         (self.loop, self.sidecarStore) = (loop, sidecarStore)
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key

@@ -209,7 +209,8 @@ extension ForeignStore {
     /// - Parameter decision: The record under which the chain continues from `target`, if there is one.
     package func rollBack(to target: Height, beginning decision: Decision?, with note: Bytes) throws(StorageError) {
         precondition(waiting.isEmpty, "blocks are flushed before a rollback")
-        let (before, tables): (StoreView, Tables) = (view, state.tables)
+        let before: StoreView = view
+        let tables: Tables = state.tables
         try state.rewind(to: target) { () throws(StorageError) in
             try before.deleteIndexEntries(above: target)
             try tables.blocks.forget(above: target)
