@@ -234,7 +234,9 @@ extension Node {
         var link = overrideGossip[number]
         let informed: [Address] = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
         var batch: OverrideBatch = overrides.batch(after: link.confirmed, head: tail.height, informed: informed)
-        (link.sent, link.sentAt, link.waitingSince) = (batch.serial, now, link.waitingSince ?? now)
+        link.sent = batch.serial
+        link.sentAt = now
+        link.waitingSince = link.waitingSince ?? now
         link.sentHead = tail.height
         overrideGossip[number] = link
         // Only the node with the longer branch can tell, so both the sender and the receiver check.

@@ -26,7 +26,8 @@ private struct ContractTree {
 
     /// - Parameter constructor: Runs before the code is returned.
     init(depth: Int, amendments: [FeatureEntry] = [], constructor: Bytes = []) throws {
-        (tree, self.depth) = (try ChainTree(amendments: amendments), depth)
+        tree = try ChainTree(amendments: amendments)
+        self.depth = depth
         try tree.deposit(500, from: 0, to: 1)
         try tree.deposit(100, from: 1, to: 2)
         creator = tree.chains[depth].accountKeys[1].address

@@ -78,7 +78,9 @@ extension UpstreamClient {
         async throws(ProviderError)
         -> [JSONValue]
     {
-        var (found, bytes, next): ([JSONValue], Int, Height) = ([], 0, first)
+        var found: [JSONValue] = []
+        var bytes: Int = 0
+        var next: Height = first
         // The limit may be one of results, which depends on the filter, so it is not kept for other queries.
         var (limit, refusal): (LearnedLimit, ProviderError?) = (.init(), nil)
         for number in 0... as PartialRangeFrom<UInt64> {

@@ -153,7 +153,8 @@ extension UpstreamClient {
                 failure = .init(
                     reason: attempt.omission?.description ?? "HTTP status \(status)", isDown: 502...504 ~= status,
                     retryAfter: retryAfter)
-                (answered, mayHaveRun) = (attempt, !attempt.wasTurnedAway)
+                answered = attempt
+                mayHaveRun = !attempt.wasTurnedAway
             case .failure(let error):
                 failure = .init(reason: error.description, isDown: true)
                 mayHaveRun = if case .unreachable = error { false } else { true }
