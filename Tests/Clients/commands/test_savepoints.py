@@ -45,10 +45,10 @@ OTHER_METHODS = {
         suspendForReplacement command announceChallenger""",
 }
 COMMANDS = {
-    "changed by the tests": "stop start kill pause resume restart partition delay heal skew inject",
+    "changed by the tests": "stop start kill pause resume restart partition delay heal skew inject add remove",
     "change only blocks or injections": """load fund mine vote rollback recover drill register relay exit bridge task solver challenger
         dogecoin reserve restore-savepoint""",
-    "create or delete networks, nodes, services or their data": "up down reset prepare snapshot add remove resync channel plasma shards",
+    "create or delete networks, nodes, services or their data": "up down reset prepare snapshot resync channel plasma shards",
     "change no setting of a running network": """status wait watch logs trace faults explain conflicts verify-fault fork anvil lab demo
         run-scenario contributions simulate gateway chaos example completions run apply-recovery ready import follow bench help""",
 }
@@ -150,10 +150,10 @@ class Isolation(unittest.TestCase):
     def test_a_default_network_with_a_child_and_a_service(self) -> None:
         root = self.start()
         root.run("channel", "up", "--empty")
-        self.assertEqual(self.check_tree(root), {"origin"})
+        self.assertEqual(self.check_tree(root), {"members", "origin"})
 
     def test_a_network_like_anvil_with_a_child(self) -> None:
-        self.assertEqual(self.check_tree(self.start(like="anvil")), {"origin", "services"})
+        self.assertEqual(self.check_tree(self.start(like="anvil")), {"members", "origin", "services"})
 
     def test_the_origin_and_the_gas_price_of_a_fork(self) -> None:
         origin = self.enterContext(Network(council=1, rangers=0, like="anvil", hardfork="berlin"))
@@ -166,6 +166,20 @@ class Isolation(unittest.TestCase):
 
         self.assertFalse(self.check(root, [root], change) & {"origin", "cheatCodeFiles"})
         self.assertEqual((root.rpc("eth_gasPrice"), (root.folder / "origin.json").read_text()), (price, file))
+
+    def test_added_nodes_are_removed_and_a_removal_is_an_error(self) -> None:
+        root = self.start()
+
+        def change() -> None:
+            root.run("add", "validator")
+            root.run("add", "ranger")
+
+        self.assertNotIn("members", self.check(root, [root], change))
+        self.pay(root)
+        with self.assertRaises(firetower.FiretowerError), root.isolated():
+            root.run("remove", "rn1")
+            self.pay(root)
+        self.assertEqual((self.balance(root), [node["name"] for node in json.loads(root.run("status", "--json"))]), (1, ["cn1"]))
 
     def test_what_was_stopped_or_cut_before_a_test_is_so_afterwards(self) -> None:
         root = self.start(rangers=2)
