@@ -81,7 +81,7 @@ extension Node {
         kept.pending = pooled.filter { !replay.previewed.contains($0.hash) }
         kept.requested = Set(clientRequests.all + overrides.all.map(\.requestDigest) + pooled.map(\.hash))
         kept.miningRequests = Set(overrides.all.filter(\.isMining).map(\.id))
-        kept.doubtedHeights = Set(standingUnrequestedOverrides.map(\.key.height))
+        kept.unrequestedOverrides = unrequestedOverrideIDs
         kept.isChildChain = genesis.rules.parent != nil
         return kept
     }

@@ -37,7 +37,8 @@ extension Node {
         else { return }
         send(.evidence(.unannouncedOverride(block: block.hash)), to: table.numbers)
         guard let proposer = overrideReports.proposer(ofUnvouched: block.hash) else { return }
-        let finding: HeightRecord.UnrequestedOverride = .init(proposer: proposer, text: entry.change.text)
+        let finding: HeightRecord.UnrequestedOverride = .init(
+            proposer: proposer, ids: unknownOverrides(of: block).map(\.id), text: entry.change.text)
         overrideReports.add(finding, at: block.number, by: address)
         send(.evidence(.unrequestedOverride(finding, height: block.number)), to: table.numbers)
     }
@@ -71,7 +72,7 @@ extension Node {
         {
             guard !hasUnrequestedOverride(at: height) else { continue }
             setUnrequestedOverride(finding, at: recordKey(at: height))
-            if isRanger { note(.unrequestedOverride(height: height, finding.text)) }
+            note(.unrequestedOverride(height: height, finding.text))
             let keys: [HeightRecord.Key] = unrequestedOverrides.filter { $0.finding.proposer == finding.proposer }
                 .map(\.key)
             if keys.count > Self.unrequestedOverridesMax {
@@ -91,20 +92,26 @@ extension Node {
     }
 
     /// Those of the present chain, oldest first.
-    var standingUnrequestedOverrides: [(key: HeightRecord.Key, finding: HeightRecord.UnrequestedOverride)] {
+    private var standingUnrequestedOverrides: [(key: HeightRecord.Key, finding: HeightRecord.UnrequestedOverride)] {
         unrequestedOverrides.filter { $0.key == recordKey(at: $0.key.height) }
     }
 
+    /// No rollback may repeat these overrides in the blocks that replace theirs.
+    package var unrequestedOverrideIDs: Set<UInt64> { Set(standingUnrequestedOverrides.flatMap(\.finding.ids)) }
+
+    /// A proposer that has left the council gets a score too, because its overrides are still in effect.
     func addUnrequestedOverrides(to scores: inout [ValidatorScore]) {
         let standing: [(key: HeightRecord.Key, finding: HeightRecord.UnrequestedOverride)] =
             standingUnrequestedOverrides
-        for index in scores.indices where !standing.isEmpty {
+        for proposer in standing.map(\.finding.proposer).distinct {
             var seen: ConductObservation = .init(.unrequestedOverride)
-            for (key, finding) in standing where finding.proposer == scores[index].validator {
+            for (key, finding) in standing where finding.proposer == proposer {
                 seen.count(key.height)
                 seen.reason = seen.reason ?? finding.text
             }
-            if seen.blocks > 0 { scores[index].observed.append(seen) }
+            let index: Int = scores.firstIndex { $0.validator == proposer } ?? scores.count
+            if index == scores.count { scores.append(ValidatorScore(formerValidator: proposer)) }
+            scores[index].observed.append(seen)
         }
     }
 }

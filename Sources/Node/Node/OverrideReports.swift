@@ -46,14 +46,16 @@ struct OverrideReports: Sendable {
         -> (height: Height, finding: HeightRecord.UnrequestedOverride)?
     {
         for (_, height, finding) in claims {
-            guard let committee = committee(height),
-                claims.count(where: {
-                    $0.height == height && $0.finding.proposer == finding.proposer
-                        && committee.member($0.validator) != nil
-                }) > committee.faultTolerance
-            else { continue }
+            guard let committee = committee(height) else { continue }
+            let matching: [[UInt64]] = claims.filter {
+                $0.height == height && $0.finding.proposer == finding.proposer && committee.member($0.validator) != nil
+            }.map(\.finding.ids)
+            guard matching.count > committee.faultTolerance else { continue }
             claims.removeAll { $0.height == height }
-            return (height, finding)
+            var confirmed: HeightRecord.UnrequestedOverride = finding
+            // One validator may also have missed a requested override of the same block.
+            confirmed.ids = matching.reduce(Set(finding.ids)) { $0.intersection($1) }.sorted()
+            return (height, confirmed)
         }
         return nil
     }

@@ -55,10 +55,14 @@ public struct HeightRecord: Sendable, Hashable {
         private static let charactersMax: Int = 200
 
         public let proposer: Address
+        /// Of all such overrides in the block.
+        public var ids: [UInt64]
+        /// The first of them in words.
         public let text: String
 
-        public init(proposer: Address, text: String) {
+        public init(proposer: Address, ids: [UInt64], text: String) {
             self.proposer = proposer
+            self.ids = ids
             self.text = String(text.unicodeScalars.prefix(Self.charactersMax))
         }
     }
@@ -177,13 +181,16 @@ extension HeightRecord.UnrequestedOverride: RLPEncodable, RLPDecodable {
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
             list.append(proposer)
+            list.append(list: ids)
             list.append(Bytes(text.utf8))
         }
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list: RLPDecoder = try decoder.list()
-        try self.init(proposer: list.address(), text: String(decoding: list.bytes(), as: UTF8.self))
+        try self.init(
+            proposer: list.address(), ids: list.array(of: UInt64.self, max: BlockCheats.overridesMax),
+            text: String(decoding: list.bytes(), as: UTF8.self))
         try list.finish()
     }
 }

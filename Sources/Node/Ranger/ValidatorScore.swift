@@ -25,6 +25,8 @@ public struct ValidatorScore: Sendable, Hashable {
     /// The latest heights of `unheard` and of `proposalsMissed`, in ascending order, except those that continue a silence.
     public var unheardHeights: [Height] = []
     public var missedProposalHeights: [Height] = []
+    /// False if it has left the council. Only the node that has made the score knows.
+    public var isMember: Bool = true
 
     package static let blank: ValidatorScore = .init(validator: .zero)
 
@@ -33,6 +35,10 @@ public struct ValidatorScore: Sendable, Hashable {
     public static let silentTurnsMin: Int = 2
     public static let failedTurnsMin: Int = 3
     static let listedHeightsMax: Int = 16
+}
+
+extension ValidatorScore {
+    public init(formerValidator: Address) { self.init(validator: formerValidator, isMember: false) }
 }
 
 extension RangerState {

@@ -9,8 +9,8 @@ public struct KeptWork: Sendable {
     public var pending: [Transaction] = []
     /// The hashes of the transactions, and the digests of the overrides, that clients or peers have sent to this node.
     public var requested: Set<Hash32> = []
-    /// The valid blocks with an override that no client has requested.
-    public var doubtedHeights: Set<Height> = []
+    /// The ids of the overrides in valid blocks that no client has requested.
+    public var unrequestedOverrides: Set<UInt64> = []
     /// The ids of the pending requests to mine.
     public var miningRequests: Set<UInt64> = []
     /// A parent chain orders a rollback only after a conviction, and its record names no invalid block.
@@ -68,9 +68,9 @@ public struct ReplayRecorder: Sendable {
         }
         // Overrides have no signature, so the signers of an invalid block can invent them.
         let isTrusted: Bool = block.number < invalidHeight
-        let areOverridesTrusted: Bool = isTrusted && !kept.doubtedHeights.contains(block.number)
         let overrides: [Override] = all.filter {
-            keepsOverrides && !$0.isMining && (areOverridesTrusted || kept.requested.contains($0.requestDigest))
+            keepsOverrides && !$0.isMining && !kept.unrequestedOverrides.contains($0.id)
+                && (isTrusted || kept.requested.contains($0.requestDigest))
         }
         var entries: [ReplayEntry] = overrides.map { ReplayEntry($0, group: group) }
         for transaction in block.transactions {

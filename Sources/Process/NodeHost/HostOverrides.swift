@@ -25,6 +25,8 @@ struct HostOverrides: OverrideService {
         return submission.ids
     }
 
+    func unrequestedIDs() async -> Set<UInt64> { await host.moment { $0.unrequestedOverrideIDs }.answer }
+
     func height(ofOverride id: UInt64) async -> Height? { await host.moment { $0.height(ofOverride: id) }.answer }
 
     func heightUnderWay() async -> Height { await host.moment { $0.heightUnderWay }.answer }

@@ -110,6 +110,11 @@ class Observations(Case):
         def checks():
             return [self.network.exit_code("status", "--check"), self.network.exit_code("faults", "--expect", "none")]
 
+        def after_a_block():
+            self.mine(1)
+            self.network.wait()
+            return checks(), int(self.cn1("eth_getBalance", THIEF, "latest"), 16)
+
         self.start()
         self.cn1("anvil_setBalance", DEV0, hex(10**24))
         self.mine(1)
@@ -125,9 +130,13 @@ class Observations(Case):
         self.assertEqual(checks(), [1, 1])
         self.network.run("faults", "--expect", "invented-override")
         self.network.run("rollback", 0, "--keep-transactions")
-        self.mine(1)
-        self.network.wait()
-        self.assertEqual((checks(), self.cn1("eth_getBalance", THIEF, "latest")), ([0, 0], "0x0"))
+        self.assertEqual(after_a_block(), ([0, 0], 0))
+        height = self.inject("invented-override", "--node", "cn2")["height"]
+        self.cn1("anvil_rollback", self.cn1.head("number") - height + 1)
+        self.assertEqual(after_a_block(), ([0, 0], 0))
+        self.inject("invented-override", "--node", "cn2")
+        self.network.run("remove", "cn2")
+        self.assertEqual(after_a_block(), ([1, 1], 1000 * 10**18))
 
     def test_censorship_survives_a_restart_and_ends_when_it_is_cancelled(self):
         self.start(validators=2, blockTime="200ms")

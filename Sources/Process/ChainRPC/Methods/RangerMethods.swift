@@ -115,7 +115,8 @@ extension RPCContext {
         }
         return scores.map { score in
             let latest: FaultRecord? = records.last {
-                $0.fault.guilty.contains(score.validator) && !standing($0.fault).isUndone && !mayBeDrill($0)
+                score.isMember && $0.fault.guilty.contains(score.validator) && !standing($0.fault).isUndone
+                    && !mayBeDrill($0)
             }
             return ValidatorConduct(score, proven: latest.map(FaultReport.init))
         }

@@ -67,6 +67,9 @@ public protocol OverrideService: Sendable {
     /// The height of the recent block that applied an override. Nil while it is pending.
     func height(ofOverride id: UInt64) async -> Height?
 
+    /// The ids of the sealed overrides that no client has requested.
+    func unrequestedIDs() async -> Set<UInt64>
+
     /// The highest block that any node had begun to agree on at the latest `submit`.
     func heightUnderWay() async -> Height
 

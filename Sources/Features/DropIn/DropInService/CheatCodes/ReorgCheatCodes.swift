@@ -35,9 +35,10 @@ extension DevelopmentChain {
         async throws(RPCError)
     {
         let kept: PendingWork? = try await keptWork(as: tool)
+        let unrequested: Set<UInt64> = await unrequestedIDs()
         _ = try await eras.rollBack { [self] () throws(RPCError) in
             let mode: ChainClock.Rhythm? = kept == nil ? nil : try miningMode(at: chain.headHeight)
-            let request: RollbackRequest = try request(discarding: depth, mining: mode)
+            let request: RollbackRequest = try request(discarding: depth, except: unrequested, mining: mode)
             guard try clockWord(DevelopmentOrder.blocksDueSlot, at: request.height) == 0 else {
                 throw .server(
                     "block \(request.height) is one of several that a single call has mined, so the others would be mined again: "
@@ -52,11 +53,12 @@ extension DevelopmentChain {
         async throws(RPCError)
     {
         let kept: PendingWork? = try await keptWork(as: tool)
+        let unrequested: Set<UInt64> = await unrequestedIDs()
         // Only the plan decides what the new blocks contain, so nothing is mined by itself meanwhile.
         let pauses: Bool = kept != nil || !plan.blocks.isEmpty
         let mode: ChainClock.Rhythm = try miningMode(at: chain.headHeight)
         let receipt: RollbackReceipt? = try await eras.rollBack { [self] () throws(RPCError) in
-            try request(discarding: plan.depth, mining: pauses ? .byHand : nil)
+            try request(discarding: plan.depth, except: unrequested, mining: pauses ? .byHand : nil)
         }
         guard let height = receipt?.height else { throw .headerNotFound }
         guard cheatCodes.overrides != nil else {
@@ -102,9 +104,10 @@ extension DevelopmentChain {
     }
 
     /// - Parameter mode: The mining mode afterwards. Nil for the one that the last kept block had.
-    private func request(discarding depth: UInt64, mining mode: ChainClock.Rhythm?) throws(RPCError) -> RollbackRequest
+    private func request(discarding depth: UInt64, except unrequested: Set<UInt64>, mining mode: ChainClock.Rhythm?)
+        throws(RPCError) -> RollbackRequest
     {
-        var request: RollbackRequest = try request(discarding: depth)
+        var request: RollbackRequest = try request(discarding: depth, except: unrequested)
         if let mode { request.restoring.append(.miningMode(mode)) }
         return request
     }

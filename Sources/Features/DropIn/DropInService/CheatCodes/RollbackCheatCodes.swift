@@ -29,7 +29,9 @@ func rollbackCheatCodes(_ context: DevelopmentChain, _ timeline: ChainTimeline, 
 
 /// For a client that replaces blocks and wants their cheat codes in the new ones, as the gateway does.
 private func cheatCodeCopyMethods(_ context: DevelopmentChain) -> [RPCMethod] {
-    let read: RPCMethod = .reading(CheatCodeAPI.cheatCodes, context.lastingChanges)
+    let read: RPCMethod = .asking(CheatCodeAPI.cheatCodes) { height throws(RPCError) in
+        try context.lastingChanges(above: height, except: await context.unrequestedIDs())
+    }
     return [read]
         + context.cheatCode(CheatCodeAPI.repeatCheatCodes) { changes throws(RPCError) in
             try await context.apply(changes)
@@ -37,20 +39,24 @@ private func cheatCodeCopyMethods(_ context: DevelopmentChain) -> [RPCMethod] {
 }
 
 extension DevelopmentChain {
-    fileprivate func lastingChanges(above height: Height) throws(RPCError) -> [Override.Change] {
+    func unrequestedIDs() async -> Set<UInt64> { await cheatCodes.overrides?.unrequestedIDs() ?? [] }
+
+    fileprivate func lastingChanges(above height: Height, except unrequested: Set<UInt64>) throws(RPCError) -> [Override
+        .Change]
+    {
         guard height <= chain.headHeight else { throw .headerNotFound }
-        return try reading { () throws(ChainReadError) in try chain.overrides(above: height) }.filter(\.isLasting).map(
-            \.change)
+        return try reading { () throws(ChainReadError) in try chain.overrides(above: height) }
+            .filter { $0.isLasting && !unrequested.contains($0.id) }.map(\.change)
     }
 
     /// It restores the cheat codes that were used while the last kept block was the head.
-    func request(discarding depth: UInt64) throws(RPCError) -> RollbackRequest {
+    func request(discarding depth: UInt64, except unrequested: Set<UInt64>) throws(RPCError) -> RollbackRequest {
         let head: Height = chain.headHeight
         guard depth <= head - firstHeight else {
             throw .invalidArgument(0, "the depth exceeds the chain's \((head - firstHeight).counted("block"))")
         }
         var request: RollbackRequest = try request(keeping: head - depth)
-        request.restoring = try lastingChanges(above: head - depth)
+        request.restoring = try lastingChanges(above: head - depth, except: unrequested)
         return request
     }
 
