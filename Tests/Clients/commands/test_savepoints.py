@@ -150,10 +150,10 @@ class Isolation(unittest.TestCase):
     def test_a_default_network_with_a_child_and_a_service(self) -> None:
         root = self.start()
         root.run("channel", "up", "--empty")
-        self.assertEqual(self.check_tree(root), {"members", "origin"})
+        self.assertEqual(self.check_tree(root), {"children", "members", "origin"})
 
     def test_a_network_like_anvil_with_a_child(self) -> None:
-        self.assertEqual(self.check_tree(self.start(like="anvil")), {"members", "origin", "services"})
+        self.assertEqual(self.check_tree(self.start(like="anvil")), {"children", "members", "origin", "services"})
 
     def test_the_origin_and_the_gas_price_of_a_fork(self) -> None:
         origin = self.enterContext(Network(council=1, rangers=0, like="anvil", hardfork="berlin"))
@@ -167,14 +167,16 @@ class Isolation(unittest.TestCase):
         self.assertFalse(self.check(root, [root], change) & {"origin", "cheatCodeFiles"})
         self.assertEqual((root.rpc("eth_gasPrice"), (root.folder / "origin.json").read_text()), (price, file))
 
-    def test_added_nodes_are_removed_and_a_removal_is_an_error(self) -> None:
+    def test_newer_nodes_and_children_are_deleted_and_a_deletion_is_an_error(self) -> None:
         root = self.start()
 
         def change() -> None:
             root.run("add", "validator")
             root.run("add", "ranger")
+            self.add_child(root)
 
-        self.assertNotIn("members", self.check(root, [root], change))
+        self.assertFalse(self.check(root, [root], change) & {"members", "children"})
+        root.run("status", "--check")
         self.pay(root)
         with self.assertRaises(firetower.FiretowerError), root.isolated():
             root.run("remove", "rn1")

@@ -13,6 +13,8 @@ import Primitives
 enum RuntimeSetting: String, CaseIterable, Sendable {
     /// Which nodes exist. It is restored last, when the council no longer has those that the test has added.
     case members
+    /// Which child chains exist. The revert has discarded the registration and the deposits of a newer one.
+    case children
     /// Whether each node runs, is paused or is stopped.
     case nodes
     /// Partitions, delays and twins.
@@ -29,6 +31,7 @@ enum RuntimeSetting: String, CaseIterable, Sendable {
     func value(in chain: LocalNetwork) async throws -> JSONValue {
         switch self {
         case .members: return Self.object(chain.record.nodes.map { ($0.name, .string($0.address.hex)) })
+        case .children: return .texts(chain.childNames)
         case .nodes, .services:
             return Self.object(try processes(of: chain).map { ($0.name, .string($0.process.state.rawValue)) })
         case .links: return chain.twins.isEmpty ? Links.format.write(try chain.linkFaults()) : .null
@@ -53,7 +56,7 @@ enum RuntimeSetting: String, CaseIterable, Sendable {
                 })
         case .links: return current == saved ? saved : Links.format.write(LinkTable())
         case .clockSkew, .cheatCodeFiles: return saved
-        case .members: return current
+        case .members, .children: return current
         // If the revert fails, the chain may be a fork of another origin.
         case .origin: return current
         }
@@ -62,6 +65,7 @@ enum RuntimeSetting: String, CaseIterable, Sendable {
     func set(_ value: JSONValue, in chain: LocalNetwork) async throws {
         switch self {
         case .members: try await chain.keepOnly(members: value)
+        case .children: try await chain.keepOnly(children: value.array?.compactMap(\.string) ?? [])
         case .nodes, .services:
             for process in try processes(of: chain) {
                 guard let state = value[process.name]?.string.flatMap(ProcessState.init) else { continue }
@@ -119,25 +123,6 @@ extension LocalNetwork {
                 }
                 throw .operation("cannot read the clock skew of \(node.name)", reason: error.description)
             }
-        }
-    }
-
-    /// - Throws: If one of them was removed, because its key is deleted.
-    fileprivate func keepOnly(members: JSONValue) async throws {
-        let kept: [NodeRecord] = record.nodes.filter { members[$0.name]?.string == $0.address.hex }
-        let lost: [String] = (members.object?.members ?? []).map(\.name).filter { !kept.map(\.name).contains($0) }
-        guard lost.isEmpty else {
-            throw TestnetError.operation(
-                "cannot bring back \(lost.enumeration)",
-                reason:
-                    "`remove` deletes a node's key. The blocks are reverted. To undo a removal, use `snapshot save` "
-                    + "and `snapshot restore`")
-        }
-        var membership: Membership = .init(
-            self, executable: try ThisProgram.path(), hooks: Feature.installed.compactMap(\.membership)
-        ) { say($0) }
-        for node in record.nodes where !kept.contains(node) {
-            try await membership.remove(node.name, after: ChainCopies.requireCopy)
         }
     }
 
