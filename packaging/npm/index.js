@@ -163,7 +163,8 @@ function describe(banner) {
   const accounts = Object.keys(facts)
     .filter((key) => key.startsWith("ACCOUNT_"))
     .map((key) => ({ address: facts[key], privateKey: facts[key.replace("ACCOUNT", "PRIVATE_KEY")] }));
-  return { url: facts.RPC_URL, wsUrl: facts.WS_URL, chainId: Number(facts.CHAIN_ID), accounts, nodes, directory };
+  const token = facts.FIRETOWER_RPC_TOKEN;
+  return { url: facts.RPC_URL, wsUrl: facts.WS_URL, chainId: Number(facts.CHAIN_ID), accounts, nodes, directory, token };
 }
 
 /** @param {import("./index").FaultReport} report @param {number} timeout */
@@ -178,14 +179,15 @@ function whyUnexpected(report, timeout) {
   return `the fault was not detected by ${report.missing.join(", ")} (timeout: ${timeout} ms)`;
 }
 
-/** @param {string} url @param {string} method @param {readonly unknown[]} params */
-async function call(url, method, params) {
+/** @param {string} url @param {string} method @param {readonly unknown[]} params @param {string | undefined} token */
+async function call(url, method, params, token) {
   const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }, (_, value) =>
     typeof value === "bigint" ? `0x${value.toString(16)}` : value,
   );
   // Node.js 18 has AbortSignal.timeout, but the types of TypeScript 4.8 do not.
   const signal = /** @type {any} */ (AbortSignal).timeout(DEFAULT_TIMEOUT);
-  const { result, error } = await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body, signal })
+  const headers = { "content-type": "application/json", ...(token ? { authorization: `Bearer ${token}` } : {}) };
+  const { result, error } = await fetch(url, { method: "POST", headers, body, signal })
     .then((response) => response.json())
     .catch((cause) => {
       throw new FiretowerError(`${method}: ${url} does not answer: ${(cause.cause ?? cause).message}`, { cause });
@@ -196,7 +198,7 @@ async function call(url, method, params) {
 
 /** @param {ReturnType<typeof launch>} anvil @param {string[]} anvilWords @returns {Network} */
 function connect(anvil, anvilWords) {
-  const facts = describe(anvil.output.stdout);
+  const { token, ...facts } = describe(anvil.output.stdout);
   /** @type {Set<ReturnType<typeof launch>>} */
   const commands = new Set();
   /** @type {Promise<void> | undefined} */
@@ -235,7 +237,7 @@ function connect(anvil, anvilWords) {
       return JSON.parse(await run("wait", "--json", "--timeout", `${checkTimeout("timeout", timeout)}ms`)).absent;
     },
     async isolated(body) {
-      const savepoint = await call(facts.url, "testnet_savepoint", []);
+      const savepoint = await call(facts.url, "testnet_savepoint", [], token);
       try {
         return await body();
       } finally {
@@ -256,7 +258,7 @@ function connect(anvil, anvilWords) {
       if (stopping) throw new FiretowerError(`${method}: the network was stopped`);
       const url = node === undefined ? facts.url : facts.nodes[node]?.url;
       if (!url) throw new FiretowerError(`node: expected one of ${Object.keys(facts.nodes).join(", ")}, found ${node}`);
-      return call(url, method, params);
+      return call(url, method, params, token);
     },
   };
 }

@@ -183,6 +183,13 @@ class Isolation(unittest.TestCase):
             self.pay(root)
         self.assertEqual((self.balance(root), [node["name"] for node in json.loads(root.run("status", "--json"))]), (1, ["cn1"]))
 
+    def test_a_network_with_a_token_is_isolated_also_through_its_child(self) -> None:
+        root = self.start(rpcToken=True)
+        with self.add_child(root).isolated():
+            root.rpc("anvil_setBalance", STRANGER, "0x5")
+            self.assertEqual(self.balance(root), 5)
+        self.assertEqual(self.balance(root), 0)
+
     def test_what_was_stopped_or_cut_before_a_test_is_so_afterwards(self) -> None:
         root = self.start(rangers=2)
         root.partition(["cn1"], ["rn1"])

@@ -72,6 +72,8 @@ class Network:
         words = shlex.split((folder / ".env").read_text(encoding="utf-8"), comments=True)
         facts = dict(word.split("=", 1) for word in words)
         self.url, self.ws_url, self.chain_id = facts["RPC_URL"], facts["WS_URL"], int(facts["CHAIN_ID"])
+        self._root: Network = self
+        self._token: str | None = facts.get("FIRETOWER_RPC_TOKEN")
         self.router_url: str | None = facts.get("ROUTER_RPC_URL")
         self.router_ws_url: str | None = facts.get("ROUTER_WS_URL")
         self.router_chain_id: int | None = int(facts["ROUTER_CHAIN_ID"]) if self.router_url else None
@@ -85,7 +87,9 @@ class Network:
         folder = self.folder.joinpath(*(f"children/{part}" for part in name.split("/")))
         if not (folder / ".env").exists():
             raise FiretowerError(f'there is no child chain {name}; create it with run("up", "--child", "{name}")')
-        return Network(folder)
+        child = Network(folder)
+        child._root = self._root
+        return child
 
     def run(self, *command: str) -> str:
         """Runs a command for this network, such as `run("inject", "fork")`, and returns what it prints."""
@@ -108,6 +112,8 @@ class Network:
         urls = self.nodes | ({"router": self.router_url} if self.router_url else {})
         url = self.url if node is None else urls[node]
         request = urllib.request.Request(url, body, {"content-type": "application/json"})
+        if self._token:
+            request.add_unredirected_header("authorization", f"Bearer {self._token}")
         try:
             # The nodes are local, so a proxy in the environment does not apply.
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=_RPC_TIMEOUT) as reply:
@@ -224,11 +230,11 @@ class Network:
     @contextlib.contextmanager
     def isolated(self) -> Iterator[Network]:
         """Creates a savepoint. On exit, all chains, processes, links and other run-time settings return to it."""
-        savepoint = self.rpc("testnet_savepoint")
+        savepoint = self._root.rpc("testnet_savepoint")
         try:
             yield self
         finally:
-            self.run("restore-savepoint", savepoint)
+            self._root.run("restore-savepoint", savepoint)
 
 
 def _listing(names: Sequence[str]) -> str:
