@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import Consensus
 import Coordination
 package import Primitives
@@ -81,7 +81,7 @@ extension Node {
     }
 
     /// The hashes of those that are dropped.
-    func dropped(among transactions: some Sequence<Transaction>) -> [Hash32] {
+    package func dropped(among transactions: some Sequence<Transaction>) -> [Hash32] {
         overrides.drops.isEmpty ? [] : transactions.map(\.hash).filter(overrides.drops.isDropped)
     }
 

@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import Configuration
 import Coordination
 import Crypto
 import EthRPC
@@ -13,7 +14,7 @@ import RPCServer
 struct HostPool: PoolService {
     let service: HostService
     let coordinator: Coordinator
-    let token: Secret<String>?
+    let context: NodeContext
 
     func selectHere(_ selection: PoolSelection) async -> [Hash32] {
         await service.host.moment { $0.pool.hashes(of: selection) }.answer
@@ -26,7 +27,8 @@ struct HostPool: PoolService {
         // A ranger gets only some transactions, and a partition hides those of the other side.
         for node in await coordinator.otherRunningNodes() {
             do {
-                hashes += try await node.call(CheatCodeAPI.selectTransactions(selection), token: token)
+                hashes += try await node.call(
+                    CheatCodeAPI.selectTransactions(selection), token: context.settings.rpcToken)
             } catch RPCClientError.refused(let refusal) where refusal.code == RPCRefusal.unknownMethod {
                 // A hardened node has no such method. It takes the drop from its peers all the same.
                 continue
@@ -34,7 +36,23 @@ struct HostPool: PoolService {
                 throw .server("cannot read the pending transactions of \(node.name): \(error.readableDescription)")
             }
         }
-        return hashes.distinct
+        return try await (hashes + selectInAbsentPools(selection)).distinct
+    }
+
+    /// A journal also has replaced transactions, so it cannot say whether a single one is pending.
+    private func selectInAbsentPools(_ selection: PoolSelection) async throws(RPCError) -> [Hash32] {
+        let wanted: Address?
+        switch selection {
+        case .transaction, .sequence: return []
+        case .sender(let sender): wanted = sender
+        case .all: wanted = nil
+        }
+        do {
+            return try await context.transactionsOfAbsentNodes().filter { wanted == nil || $0.sender == wanted }
+                .map(\.transaction.hash)
+        } catch {
+            throw .server("cannot read the pending transactions of an absent node: \(error.readableDescription)")
+        }
     }
 
     func drop(_ hashes: [Hash32]) async throws(RPCError) {

@@ -13,25 +13,38 @@ import Validation
 extension NodeContext {
     /// The envelopes of `pool`, and those that the nodes out of reach would add to it when they return.
     package func addingTransactionsOfAbsentNodes(to pool: [Bytes]) async throws -> [Bytes] {
-        guard let network, let directory = network.directory else { return pool }
-        let reached: Set<Address> = await Set(host.peers.map(\.address)).subtracting(host.cutLinks)
-        let held: [Bytes] = try network.roster.filter { node in
-            node.name != settings.name && (!reached.contains(node.address) || network.absence(of: node.process) != nil)
-        }.flatMap { try journal(in: "\(directory)/\($0.name)/data") }
+        let held: [SentTransaction] = try await transactionsOfAbsentNodes()
         guard !held.isEmpty else { return pool }
-        var (kept, places): ([Transaction], [Address: [UInt64: Int]]) = ([], [:])
-        for envelope in pool + held {
-            let transaction: Transaction = try .init(envelope: envelope)
-            let sender: Address = try transaction.sender(under: chain.rules, knowing: host.board.signers)
-            // A journal also has transactions that were replaced or mined.
-            if let place = places[sender]?[transaction.nonce] {
+        var kept: [Transaction] = []
+        var places: [Address: [UInt64: Int]] = [:]
+        for sent in try pool.map(decode) + held {
+            let transaction: Transaction = sent.transaction
+            // A journal also has transactions that were replaced.
+            if let place = places[sent.sender]?[transaction.nonce] {
                 if transaction.maxFeePerGas > kept[place].maxFeePerGas { kept[place] = transaction }
-            } else if try kept.count < pool.count || isOpen(transaction, of: sender) {
-                places[sender, default: [:]][transaction.nonce] = kept.count
+            } else {
+                places[sent.sender, default: [:]][transaction.nonce] = kept.count
                 kept.append(transaction)
             }
         }
         return kept.map(\.envelope)
+    }
+
+    /// Those in the journals of the nodes out of reach that are neither mined nor dropped.
+    func transactionsOfAbsentNodes() async throws -> [SentTransaction] {
+        guard let network, let directory = network.directory else { return [] }
+        let reached: Set<Address> = await Set(host.peers.map(\.address)).subtracting(host.cutLinks)
+        let held: [SentTransaction] = try network.roster.filter { node in
+            node.name != settings.name && (!reached.contains(node.address) || network.absence(of: node.process) != nil)
+        }.flatMap { try journal(in: "\(directory)/\($0.name)/data") }.map(decode)
+        let dropped: Set<Hash32> = await Set(host.moment { $0.dropped(among: held.map(\.transaction)) }.answer)
+        return try held.filter { try !dropped.contains($0.transaction.hash) && isOpen($0.transaction, of: $0.sender) }
+    }
+
+    private func decode(_ envelope: Bytes) throws -> SentTransaction {
+        let transaction: Transaction = try .init(envelope: envelope)
+        return SentTransaction(
+            transaction, from: try transaction.sender(under: chain.rules, knowing: host.board.signers))
     }
 
     private func isOpen(_ transaction: Transaction, of sender: Address) throws -> Bool {

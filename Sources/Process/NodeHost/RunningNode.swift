@@ -191,7 +191,7 @@ package struct RunningNode: Sendable {
             settings.name, host: host, network: neighbours, extensions: extensions)
         if let neighbours, neighbours.hasOwnProcesses { await host.findPausedPeers(by: neighbours.isPaused) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await serve(settings, chain, key, coordinator, readers, resuming: setup.server)
+        server = try await serve(context, coordinator, readers, resuming: setup.server)
         await host.openPositionExchange()
         await host.explainHalts(by: coordinator.forgeries)
         if settings.recoverByItself, let rollbacks = Self.rollbacks(settings, coordinator, readers) {
@@ -258,9 +258,10 @@ package struct RunningNode: Sendable {
     }
 
     private func serve(
-        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ coordinator: Coordinator,
-        _ readers: StoreReaderPool, resuming suspended: RPCServer?
+        _ context: NodeContext, _ coordinator: Coordinator, _ readers: StoreReaderPool, resuming suspended: RPCServer?
     ) async throws -> RPCServer {
+        let settings: NodeConfiguration = context.settings
+        let chain: ChainSpec = context.chain
         let (host, board): (Host, Board) = (coordinator.host, coordinator.host.board)
         let (extensions, neighbours): ([NodeExtension], (any LaunchedNetwork)?) = (
             coordinator.extensions, coordinator.network
@@ -277,8 +278,7 @@ package struct RunningNode: Sendable {
             configuration.cheatCodes.custodies = { try await extensions.custodies() }
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
             configuration.cheatCodes.changedGasPrice = GasPriceFile(folder: shared)
-            configuration.cheatCodes.pool = HostPool(
-                service: service, coordinator: coordinator, token: settings.rpcToken)
+            configuration.cheatCodes.pool = HostPool(service: service, coordinator: coordinator, context: context)
         } else if profile.tool == .kaia {
             configuration.cheatCodes.tool = profile
         }
@@ -300,7 +300,7 @@ package struct RunningNode: Sendable {
         configuration.network = neighbours.map { ObservedNetwork($0, coordinator) }
         if let neighbours { configuration.networkHealth = { await neighbours.health($0) } }
         configuration.identity = NodeIdentity(
-            address: key.publicKey.address, protocolVersion: ChainProtocol.version)
+            address: context.key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
         if let neighbours { configuration.serve(neighbours, token: settings.rpcToken, under: chain.rules) }
         if settings.allowFaultInjection {

@@ -219,6 +219,20 @@ class Nodes(Case):
         self.expect_balance(self.nodes, 1)
         self.network.run("status", "--check")
 
+    def test_drops_cover_the_journal_of_a_stopped_validator(self):
+        cn1, _, _, cn4, _ = self.nodes
+        cn1("evm_setAutomine", False)
+        self.network.run("partition", "cn4", "/", "cn1,cn2,cn3,rn1")
+        cn4.pay()
+        self.network.run("stop", "cn4")
+        self.network.run("heal")
+        cn1("anvil_dropAllTransactions")
+        # A load takes along what absent nodes have pending.
+        cn1("anvil_loadState", cn1("anvil_dumpState"))
+        self.network.run("up")
+        cn1("anvil_mine", 4)
+        self.expect_balance(self.nodes, 0)
+
     def test_a_node_that_is_cut_off_promises_nothing_and_overwrites_nothing(self):
         cn1, cn2, *_ = self.nodes
         cn1("evm_setAutomine", False)
