@@ -103,7 +103,7 @@ class Isolation(unittest.TestCase):
         before, settings = [self.observed(chain) for chain in chains], self.saved(root)
         with root.isolated():
             change()
-            changed = {key.split("/")[-1] for key, value in self.saved(root).items() if value != settings[key]}
+            changed = {key.split("/")[-1] for key, value in self.saved(root).items() if value != settings.get(key, value)}
         self.assertEqual([self.observed(chain) for chain in chains], before)
         self.assertEqual(self.saved(root), settings)
         return {key.split("/")[-1] for key in settings} - changed
