@@ -113,6 +113,7 @@ class Strangers(Access):
 
     def expect_control(self, folder, mnemonic):
         rpc, owner, voter = client(folder), account(mnemonic, 0), account(mnemonic, FIRST_VOTER)
+        wait_until("the owner's funds, which a child chain gets by a deposit", lambda: balance(rpc, owner.address))
         self.assertTrue(succeeds(rpc, owner, voter.address, value=KLAY))
         self.assertTrue(succeeds(rpc, owner, STRANGER, value=1))
         self.assertEqual([succeeds(rpc, voter, COUNCIL, vote) for vote in votes(folder)], [True, True])
