@@ -52,7 +52,8 @@ class FewSeeds(unittest.TestCase):
              "-o", f"firetower_options={ONE_NODE}", "-rE"],
             cwd=folder, env=os.environ | {"PYTHONPATH": str(REPOSITORY / "packaging/python")},
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False)
-        self.assertRegex(done.stdout, r"ERROR test_one.py::test_idle\b.*\n=+ 1 failed, 1 passed, 1 skipped, 1 error in ", done.stderr)
+        self.assertIn("\nERROR test_one.py::test_idle", done.stdout, done.stderr)
+        self.assertIn(" 1 failed, 1 passed, 1 skipped, 1 error in ", done.stdout, done.stderr)
 
 
 class ManySeeds(unittest.TestCase):
