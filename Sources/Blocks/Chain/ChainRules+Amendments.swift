@@ -10,7 +10,7 @@ extension FeatureEntry {
     package static let isolatedMessages: FeatureEntry = FeatureEntry(name: "isolatedMessages")
     /// The amendment with which the council approves services whose rewards are not capped by their fees (partners.md).
     package static let servicePartners: FeatureEntry = FeatureEntry(name: "servicePartners")
-    /// The amendment with which a forced exit refunds the KLAY that a bridge had in transit to whoever had sent it.
+    /// The amendment with which a forced exit refunds the KLAY that a bridge had in transit to its sender.
     package static let escrowRefunds: FeatureEntry = FeatureEntry(name: "escrowRefunds")
     /// The option with which overrides can also set a beacon root or a very low gas limit, and impersonate signatures.
     package static let extendedOverrides: FeatureEntry = FeatureEntry(name: "extendedOverrides")

@@ -57,7 +57,7 @@ struct PaymentLoad: CustomStringConvertible {
             hops = (0..<hopsMax).map {
                 payment(from: keys[$0], nonce: 0, to: keys[$0 + 1].address, sum - feeMargin * UInt256(UInt64($0 + 1)))
             }
-            // The last two of the second side have no conflict, and stay valid whoever wins the nonces before them.
+            // The last two of the second side have no conflict, and stay valid whichever side gets the earlier nonces.
             doubleSpends = sequence(2 + 2 * side, from: 2, funding: keys[hopsMax + 1])
             spentOnward = payment(from: keys[hopsMax + 1], nonce: 0, to: payee, sum - feeMargin)
             spentGift = payment(from: keys[hopsMax + 2], nonce: 0, to: payee, gift - feeMargin)
