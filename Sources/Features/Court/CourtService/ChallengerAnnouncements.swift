@@ -83,7 +83,7 @@ final class ChallengerAnnouncements: Sendable {
                 warn("`status` will not know that this challenger runs: \(error)")
                 hasWarned = true
             }
-            // It is a heartbeat, so it waits for time: nodes take its absence as the sign that the challenger has stopped.
+            // This waits for time, because nodes conclude from a missing announcement that the challenger has stopped.
         } while await Poll(every: interval).next()
     }
 }
