@@ -395,6 +395,9 @@ let featureServices: [Target] = [
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
+    // What a recovery, a council change or an injection does, or why it is refused. The launcher and the simulator
+    // carry out these plans.
+    pure("Plans", uses: ["Primitives", "Chain", "FaultProofs", "Coordination", "FaultCatalog", "Ranger", "Incidents"]),
     // Scenarios, the fault catalog, and the evaluation of results.
     pure("Lab", uses: ["Primitives", "LinkModel", "Chain", "FaultProofs", "FaultCatalog", "Ranger", "Incidents"]),
     // Many nodes and agents on a simulated network, clock and disk. A seed determines the run.
@@ -405,7 +408,7 @@ let tools: [Target] = [
             "Validation", "FaultProofs", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts",
             "EconomyAgents", "ChildChainContracts", "ShardContracts", "SystemContracts", "Coordination", "Replays",
             "Consensus",
-            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Lab",
+            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Plans", "Lab",
         ]),
     // Reads the lab's scenario files.
     shell(
@@ -428,7 +431,7 @@ let tools: [Target] = [
             "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "ABI", "Chain", "Validation",
             "EthereumChain", "Forgery", "FaultProofs", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
             "SystemContracts", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Storage",
-            "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "IncidentClient",
+            "NodeAPI", "ToolProfiles", "StateFiles", "Configuration", "ChainClient", "IncidentClient", "Plans",
         ]),
     // Sweeps over a scenario's keys, their CSV files, and the HTML reports of sweeps and incidents.
     shell(
@@ -450,7 +453,8 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "LinkModel", "Crypto", "JSON", "Chain", "Forgery", "FaultProofs",
             "ChainAccess", "Coordination", "FaultCatalog", "Ranger", "Incidents", "Misconduct", "Network", "NodeAPI",
-            "Configuration", "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Configuration", "ChainClient", "IncidentClient", "Plans", "Lab", "Scenarios", "Launcher", "Load",
+            .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
@@ -462,9 +466,9 @@ let tools: [Target] = [
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
             "NativeCalls", "Governance", "SystemContracts", "Coordination", "Consensus", "FaultCatalog", "Ranger",
             "Node", "Incidents", "Misconduct", "Storage", "Page", "RPCServer", "NodeAPI", "CallDecoding", "EthRPC",
-            "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost", "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Studies", "Load", "LabRunner", "Examples", .nio,
-            .nioPosix, .logging, .arguments,
+            "ChainRPC", "Configuration", "ChainClient", "Follower", "IncidentClient", "NodeHost", "ServiceHost",
+            "Plans", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Studies", "Load", "LabRunner",
+            "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -848,12 +852,14 @@ let toolsTests: [Target] = [
     tests(
         "LabTests",
         uses: [
+            "Plans",
             "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Incidents", "Configuration", "Lab",
             "Scenarios",
         ]),
     tests(
         "SimulatorTests",
         uses: [
+            "Plans",
             "Primitives", "LinkModel", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
             "ChainAccess", "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus",
             "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator",
@@ -862,6 +868,7 @@ let toolsTests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
+            "Plans",
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "EVM", "Chain",
             "FaultProofs", "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Network",
             "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner",
