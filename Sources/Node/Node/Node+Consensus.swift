@@ -79,7 +79,7 @@ extension Node {
 
     private mutating func execute(_ candidate: QBFT.Candidate) {
         if let why = objection(to: candidate.block) ?? objection(toOrderOf: candidate)
-            ?? objection(toDropsIn: candidate)
+            ?? objection(toDropsIn: candidate) ?? objection(toAdditionsIn: candidate)
         {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }

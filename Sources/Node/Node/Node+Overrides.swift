@@ -123,6 +123,12 @@ extension Node {
         }
         if !hasOtherBranch(number), take(overrides: batch.overrides, pendingAt: batch.head) { isNews = true }
         if trusts(number) { overrides.mark(batch.marks) }
+        // Likewise if an addition competes with a value that it sets.
+        if overrides.isContested(batch.overrides)
+            || batch.overrides.contains(where: { overrides.isOvertaken($0, pendingAt: batch.head) })
+        {
+            sendNewOverrides(to: number)
+        }
         overrideGossip[number].owed = (batch.serial, batch.head, !batch.drops.isEmpty)
         confirmOverrides()
     }

@@ -36,6 +36,8 @@ struct PendingOverrides: Sendable {
     private var weight = 0
     private var applied: [UInt64: Height] = [:]
     private var sealed: SealedOverrides = SealedOverrides()
+    /// The pending additions.
+    private var additions: SealedOverrides = SealedOverrides()
     private var highestID: UInt64 = 0
     /// By origin: its latest pending override.
     private var latest: [UInt64: UInt64] = [:]
@@ -83,6 +85,33 @@ struct PendingOverrides: Sendable {
     /// having it.
     func has(_ id: UInt64, pendingAt height: Height) -> Bool {
         isPending(id) || applied[id] != nil || knownSince > height || id <= marks[Self.origin(of: id)] ?? 0
+    }
+
+    /// Whether a block has applied a later addition to the value that the entry sets, and none has applied the entry.
+    func isOvertaken(_ entry: Override, pendingAt height: Height) -> Bool {
+        !isPending(entry.id) && applied[entry.id] == nil && knownSince <= height
+            && sealed.overtakes(entry, pendingAt: height)
+    }
+
+    /// Whether one of the entries is pending, and a peer has found it void or another origin has a later addition to it.
+    func isContested(_ entries: [Override]) -> Bool {
+        // An origin sends its entries in order, so its own additions overtake none of them.
+        let origins: Set<UInt64> = Set(entries.map { Self.origin(of: $0.id) })
+        let hasOtherOrigin: Bool = origins.count > 1 || latest.keys.contains { !origins.contains($0) }
+        return entries.contains { entry in
+            isPending(entry.id)
+                && (entry.id <= marks[Self.origin(of: entry.id)] ?? 0
+                    || hasOtherOrigin && additions.overtakes(entry, pendingAt: 0))
+        }
+    }
+
+    /// A pending entry that a block with these overrides would overtake.
+    func firstOvertaken(by overrides: [Override]) -> Override? {
+        var block: SealedOverrides = SealedOverrides()
+        block.add(additionsAmong: overrides)
+        guard !block.isEmpty else { return nil }
+        let included: Set<UInt64> = Set(overrides.map(\.id))
+        return all.first { !included.contains($0.id) && block.overtakes($0, pendingAt: 0) }
     }
 
     /// The ids in the batch that could have an effect here, in ascending order.
@@ -252,12 +281,14 @@ struct PendingOverrides: Sendable {
         settings.add(entry.change)
         state.add(entry.change)
         if entry.isMining { hasMining = true }
+        additions.add(additionsAmong: [entry])
         latest[Self.origin(of: entry.id)] = entry.id
     }
 
     private mutating func summarizeAll() {
         (weight, settings, state, hasMining) = (0, OverriddenSettings(), OverriddenState(), false)
         latest = [:]
+        additions = SealedOverrides()
         for entry in all { summarize(entry) }
     }
 }

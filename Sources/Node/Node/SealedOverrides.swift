@@ -33,12 +33,27 @@ package struct SealedOverrides: Sendable {
     /// - Parameter height: A head at which the override was pending. The blocks up to it do not count, so that a node
     ///   whose clock was ahead cannot void the requests that follow its own.
     package func supersedes(_ entry: Override, pendingAt height: Height) -> Bool {
-        guard let write = Self.write(of: entry.change) else { return false }
-        func hasLater(isAddition: Bool) -> Bool {
-            latest[Write(target: write.target, isAddition: isAddition)].map { $0.id > entry.id && $0.height > height }
-                ?? false
-        }
-        return hasLater(isAddition: false) || !write.isAddition && hasLater(isAddition: true)
+        hasLater(than: entry, isAddition: false, above: height) || overtakes(entry, pendingAt: height)
+    }
+
+    /// Whether the entry sets a value, and is void only because of a later addition to that value.
+    func overtakes(_ entry: Override, pendingAt height: Height) -> Bool {
+        Self.write(of: entry.change)?.isAddition == false && hasLater(than: entry, isAddition: true, above: height)
+            && !hasLater(than: entry, isAddition: false, above: height)
+    }
+
+    var isEmpty: Bool { latest.isEmpty }
+
+    /// Adds only the additions, as if a block above every head had applied them.
+    mutating func add(additionsAmong overrides: [Override]) {
+        add(overrides.filter { Self.write(of: $0.change)?.isAddition == true }, at: .max)
+    }
+
+    private func hasLater(than entry: Override, isAddition: Bool, above height: Height) -> Bool {
+        guard let target = Self.write(of: entry.change)?.target,
+            let other = latest[Write(target: target, isAddition: isAddition)]
+        else { return false }
+        return other.id > entry.id && other.height > height
     }
 
     mutating func forget(through height: Height) { latest = latest.filter { $0.value.height > height } }

@@ -19,14 +19,16 @@ struct Submission: Sendable {
     /// The peers that have confirmed over their links.
     let confirmed: [Address]
     let eraID: Hash32
+    /// This node's head at that time.
+    let height: Height
 }
 
 // Pending overrides and drops between the node, its disk and its clients.
 extension Host {
     /// After this long, a barrier finds out why a peer has not confirmed.
     private static let confirmationTime: Duration = .milliseconds(200)
-    /// How long a drop waits for the validators, and for the block on which they have voted.
-    private static let dropTimeout: Duration = .seconds(20)
+    /// How long a call waits for the validators, and for the block on which they have voted.
+    private static let decisionTimeout: Duration = .seconds(20)
 
     /// Makes the changes pending.
     func submit(_ changes: [Override.Change]) async -> Result<Submission, FaultRefusal> {
@@ -46,9 +48,10 @@ extension Host {
         guard let overrides = node.numbered(changes) else {
             return .failure(FaultRefusal("too many cheat codes are waiting for a block: mine one first"))
         }
+        let height: Height = node.tail.height
         handle(.overridden(overrides))
         // A request to mine returns only when its block is on disk.
-        return await submission(of: overrides.map(\.id)) {
+        return await submission(of: overrides.map(\.id), at: height) {
             overrides.allSatisfy(\.isMining) ? nil : await BatchSync.perform(self.syncOverrides)
         }
     }
@@ -61,16 +64,32 @@ extension Host {
         let drops: [TransactionDrop] = node.numbered(dropping: hashes)
         handle(.dropped(drops))
         let ticket: DropTicket = node.ticket(for: drops)
-        return await submission(of: drops.prefix(1).map(\.id), savedBy: syncOverrides).map { (ticket, $0) }
+        return await submission(of: drops.prefix(1).map(\.id), at: node.tail.height, savedBy: syncOverrides)
+            .map { (ticket, $0) }
     }
 
     /// Returns why a block may still include the transactions. Nil once none can.
     func waitUntilFinal(_ ticket: DropTicket) async -> String? {
-        _ = await changes.wait(atMost: Self.dropTimeout) { node.status(of: ticket) != .open }
+        _ = await changes.wait(atMost: Self.decisionTimeout) { node.status(of: ticket) != .open }
         switch node.status(of: ticket) {
         case .final: return nil
         case .failed(let reason): return reason
         case .open: return "too few validators have confirmed the drop before voting on the next block"
+        }
+    }
+
+    /// Returns why the confirmed changes have no effect, or may have none.
+    ///
+    /// - Parameter height: `Submission.height`.
+    func waitUntilEffective(_ entries: [Override], pendingAt height: Height) async -> String? {
+        _ = await changes.wait(atMost: Self.decisionTimeout) {
+            node.status(of: entries, pendingAt: height) != .contested
+        }
+        let race: String = "a call to another node has added to the same balance or clock at the same time"
+        switch node.status(of: entries, pendingAt: height) {
+        case .effective: return nil
+        case .overtaken: return "the value was not set, because \(race): set it again"
+        case .contested: return "the value may not be set, because \(race), and no block has decided their order"
         }
     }
 
@@ -83,7 +102,7 @@ extension Host {
     ///
     /// - Parameter save: Returns why the entries are not on the medium.
     private func submission(
-        of ids: [UInt64], savedBy save: @Sendable () async -> String?
+        of ids: [UInt64], at height: Height, savedBy save: @Sendable () async -> String?
     ) async -> Result<Submission, FaultRefusal> {
         let era: ChainIdentity = node.eras.identity
         let serial: UInt64 = node.overrideSerial
@@ -94,7 +113,9 @@ extension Host {
         }
         let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
         guard let failure else {
-            return .success(Submission(ids: ids, peers: peers.map(\.address), confirmed: confirmed, eraID: era.genesis))
+            return .success(
+                Submission(
+                    ids: ids, peers: peers.map(\.address), confirmed: confirmed, eraID: era.genesis, height: height))
         }
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
     }

@@ -22,6 +22,8 @@ struct HostOverrides: OverrideService {
     func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64] {
         let submission: Submission = try await host.submit(changes).orRPCError()
         try await coordinator.confirm(submission, otherwise: "the cheat code is in effect on this node")
+        let entries: [Override] = zip(submission.ids, changes).map { Override(id: $0, $1) }
+        if let reason = await host.waitUntilEffective(entries, pendingAt: submission.height) { throw .server(reason) }
         return submission.ids
     }
 

@@ -21,6 +21,7 @@ struct CheatCodeSimulation {
     private static let callsMax: Int = 40
     private static let callTimeout: Duration = .seconds(3)
     private static let accounts: [Address] = (1...3).map { Address(word0: 7, word1: 7, word2: $0) }
+    private static let addition: UInt256 = 1_000
     private static let transfers: [Transaction] = Array(ControlSimulation.transfers.prefix(8))
 
     private(set) var world: World
@@ -29,6 +30,8 @@ struct CheatCodeSimulation {
     private var failures: [(machine: Int, kind: Failure)] = []
     /// By account: the value of the latest successful call, and those of the incomplete calls after it.
     private var allowed: [[UInt256]] = accounts.map { _ in [0] }
+    /// The balances that each account of a race may end with.
+    private var raced: [[UInt256]] = []
     private var reports: [Report?] = transfers.map { _ in nil }
     /// What barriers would have waited for, and the node that has reported it.
     private var targets: [(position: Position, machine: Int, life: Int)] = []
@@ -51,11 +54,12 @@ struct CheatCodeSimulation {
         for call in 1...Self.callsMax where world.oracle.violation == nil {
             let machine: Int = generator.oneOf(Array(world.machines.indices))
             let transfer: Int = generator.oneOf(Array(Self.transfers.indices))
-            switch generator.pick(0...19) {
+            switch generator.pick(0...21) {
             case 0...2: injectFailure(into: machine)
             case 3: endFailures()
             case _ where !isServing(machine): break
             case 4...8: setBalance(to: UInt256(UInt64(call)), at: machine)
+            case 20...21: raceAddition(with: UInt256(UInt64(call)), at: machine)
             case 9...12: send(transfer, at: machine)
             case 13...16: drop(from: transfer, at: machine)
             case 17...18: mine(at: machine)
@@ -141,16 +145,47 @@ struct CheatCodeSimulation {
 
     private mutating func setBalance(to value: UInt256, at machine: Int) {
         let account: Int = generator.oneOf(Array(Self.accounts.indices))
-        guard let overrides = nodeWithCurrentClock(machine)?.numbered([.balance(Self.accounts[account], value)])
-        else { return }
-        world.deliver(.overridden(overrides), to: machine)
-        let serial: UInt64 = world.machines[machine].node?.overrideSerial ?? .max
-        let validators: VotingSet = VotingSet(world.genesis.council)
-        let isDone: Bool = wait(at: machine) {
-            !validators.hasQuorum(without: Set($0.peers(confirming: serial) + [$0.address]))
-        }
+        let isDone: Bool = set(Self.accounts[account], to: value, at: machine) { _ in }
         allowed[account] = isDone ? [value] : allowed[account] + [value]
         count(isDone ? "set done" : "set incomplete", "account \(account) to \(value) at \(world.name(machine))")
+    }
+
+    /// Sets the balance of a new account. During that call, a second client adds to it and mines through another node.
+    private mutating func raceAddition(with value: UInt256, at machine: Int) {
+        let other: Int = generator.oneOf(world.machines.indices.filter { $0 != machine })
+        guard isServing(other) else { return }
+        let address: Address = Self.racedAccount(raced.count)
+        // The first node's messages are slow, so that the addition can be sealed first.
+        let delayed: [(Int, Int)] = failures.isEmpty ? links(of: machine) : []
+        let delay: Duration = .milliseconds(generator.pick(0...60))
+        world.disturb(delayed) { $0.delay = delay }
+        let isDone: Bool = set(address, to: value, at: machine) { simulation in
+            simulation.pass(.milliseconds(1))
+            let changes: [Override.Change] = [.addedBalance(address, Self.addition), .mine(step: nil, run: 0)]
+            guard let overrides = simulation.nodeWithCurrentClock(other)?.numbered(changes) else { return }
+            simulation.world.deliver(.overridden(overrides), to: other)
+        }
+        world.disturb(delayed) { $0 = LinkRule() }
+        raced.append(isDone ? [value, value + Self.addition] : [value, value + Self.addition, Self.addition])
+        count(isDone ? "race won" : "race lost", "\(address) at \(world.name(machine))")
+    }
+
+    private static func racedAccount(_ number: Int) -> Address { Address(word0: 8, word1: 8, word2: .init(number)) }
+
+    /// Returns whether the call has succeeded.
+    private mutating func set(
+        _ address: Address, to value: UInt256, at machine: Int, meanwhile: (inout CheatCodeSimulation) -> Void
+    ) -> Bool {
+        guard let node = nodeWithCurrentClock(machine), let overrides = node.numbered([.balance(address, value)])
+        else { return false }
+        world.deliver(.overridden(overrides), to: machine)
+        let serial: UInt64 = world.machines[machine].node?.overrideSerial ?? .max
+        meanwhile(&self)
+        let validators: VotingSet = VotingSet(world.genesis.council)
+        return wait(at: machine) {
+            !validators.hasQuorum(without: Set($0.peers(confirming: serial) + [$0.address]))
+                && $0.status(of: overrides, pendingAt: node.tail.height) == .effective
+        }
     }
 
     private mutating func mine(at machine: Int) {
@@ -224,12 +259,10 @@ struct CheatCodeSimulation {
             if report == .accepted, !isMined { fail("has never included transfer \(number)") }
         }
         let ledger: MemoryLedger = world.machines[machine].ledger
-        for (number, address) in Self.accounts.enumerated() {
+        for (address, values) in zip(Self.accounts + raced.indices.map(Self.racedAccount), allowed + raced) {
             let balance: UInt256 =
                 readingWholeLedger { () throws(StateGap) in try ledger.account(address) }?.balance ?? 0
-            if !allowed[number].contains(balance) {
-                fail("has \(balance) in account \(number), expected one of \(allowed[number])")
-            }
+            if !values.contains(balance) { fail("has \(balance) in account \(address), expected one of \(values)") }
         }
         for target in targets where world.machines[target.machine].life == target.life {
             let progress: PositionReport.Progress? = world.machines[machine].node?.progress(
