@@ -17,6 +17,9 @@ package struct MiningSchedule: Sendable {
         (remaining, self.step, self.first) = (blocks, step, first)
     }
 
+    /// Takes back the end of the latest batch, which was not requested. It consists of single blocks.
+    package mutating func takeBack(_ changes: some Collection<Override.Change>) { remaining += UInt64(changes.count) }
+
     /// The overrides of the next batch. Pass a barrier before each.
     ///
     /// - Parameters:

@@ -39,6 +39,8 @@ final class Coordinator: BarrierService {
     /// Other nodes are known only while they are connected.
     var roster: [RosterEntry] { network?.roster ?? [] }
 
+    var hasRangers: Bool { roster.contains(where: \.isRanger) }
+
     func waitForNodes() async throws(RPCError) { _ = try await run(.barrier).confirmed("the cheat code is in a block") }
 
     func waitForTransactions() async throws(RPCError) {

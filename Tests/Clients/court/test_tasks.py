@@ -191,6 +191,29 @@ def rangers_outrun_cheat_codes(place):
         node.ask("evm_mine", node.eth.get_block("latest")["timestamp"] + 100)
         expect_refuted(2)
 
+        # The blocks of the challenge period pass before mining becomes manual.
+        node.ask("evm_setAutomine", True)
+        node.ask("anvil_setBlockTimestampInterval", 0)
+        node.receipt(claim())
+        number = calls.count().call()
+        for _ in range(2 * WINDOW):
+            node.receipt(node.eth.send_transaction({"from": owner, "to": owner}))
+        node.ask("evm_setAutomine", False)
+        node.ask("evm_mine", node.eth.get_block("latest")["timestamp"] + 100)
+        node.ask("anvil_mine", 2 * WINDOW, 10)
+        expect_refuted(number)
+
+        # The claim arrives while the blocks are being mined.
+        start, number = node.eth.block_number, calls.count().call() + 1
+        with ThreadPoolExecutor() as pool:
+            mining = pool.submit(Node(node.url).ask, "anvil_mine", 60, 10)
+            node.wait("the second block of the call", lambda: node.eth.block_number > start + 1)
+            claim()
+            mining.result()
+        expect(node.eth.block_number == start + 60, "the call has mined another number of blocks")
+        node.ask("anvil_mine", 2 * WINDOW, 10)
+        expect_refuted(number)
+
         jumping.run("stop", "rn1")
         claim()
         node.ask("anvil_mine", 2 * WINDOW, 10)

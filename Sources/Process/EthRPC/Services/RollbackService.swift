@@ -42,6 +42,9 @@ package protocol BarrierService: Sendable {
     ///
     /// - Returns: How many blocks may be mined before the next call. Nil if there is no such service.
     func waitForServices() async throws(RPCError) -> UInt64?
+
+    /// Whether the network has a ranger, which becomes such a service with the court's first claim.
+    var hasRangers: Bool { get }
 }
 
 /// The block to roll back to, and what to keep.

@@ -46,21 +46,29 @@ extension DevelopmentChain {
         var schedule: MiningSchedule = MiningSchedule(blocks: blocks, secondsBetween: step, after: first)
         schedule.sealedTail = sealedTail
         var (last, chainLimit): (Height, UInt64) = (0, MiningSchedule.sealedBlocksMax)
+        var checked: Height = chain.headHeight
         var serviceLimit: UInt64? = try await cheatCodes.barrier?.waitForServices()
         while schedule.remaining > 0 {
             // With automine, the call that sent a transaction has waited for its block.
             if mode != .onDemand, last == 0 || serviceLimit != nil {
                 try await cheatCodes.barrier?.waitForTransactions()
             }
-            if last > 0 {
-                chainLimit = try await runLengthMax(after: last)
-            } else if blocks > 1, await node.poolCount().pending > 0 {
-                // A transaction can start the first deadline of a service, which no barrier has asked so far.
-                chainLimit = 1
-            }
+            if last > 0 { chainLimit = try await runLengthMax(after: last) }
             let runStep: UInt64 = await service.clock().timestampInterval ?? (mode.waits ? 1 : 0)
-            last = try await mine(
-                by: schedule.nextBatch(chainLimit: chainLimit, serviceLimit: serviceLimit, runStep: runStep), service)
+            var batch: ArraySlice<Override.Change> =
+                schedule.nextBatch(chainLimit: chainLimit, serviceLimit: serviceLimit, runStep: runStep)[...]
+            // Any transaction can start a deadline, so the services are asked again after a block that has one.
+            let isWatched: Bool = serviceLimit != nil || cheatCodes.barrier?.hasRangers == true
+            while !batch.isEmpty {
+                let part: ArraySlice<Override.Change> = isWatched ? batch.throughFirstSingleBlock : batch
+                last = try await mine(by: Array(part), service)
+                batch.removeFirst(part.count)
+                // Another client or the timer may have caused a block in between.
+                guard last == checked + 1, try !hasTransactions(at: last) else { break }
+                checked = last
+            }
+            schedule.takeBack(batch)
+            checked = chain.headHeight
             if serviceLimit != nil || schedule.remaining > 0 {
                 serviceLimit = try await cheatCodes.barrier?.waitForServices()
             }
@@ -69,10 +77,14 @@ extension DevelopmentChain {
         return last + 1 - min(blocks, last)..<last + 1
     }
 
+    private func hasTransactions(at height: Height) throws(RPCError) -> Bool {
+        try blocks.block(at: height)?.block.transactions.isEmpty == false
+    }
+
     /// How many blocks may be mined at once after block `last`. Only more than `sealedBlocksMax` become a run.
     private func runLengthMax(after last: Height) async throws(RPCError) -> UInt64 {
         // As in Hardhat, blocks are sealed for as long as they find transactions.
-        if try blocks.block(at: last)?.block.transactions.isEmpty == false, await node.poolCount().pending > 0 {
+        if try hasTransactions(at: last), await node.poolCount().pending > 0 {
             return 1
         }
         guard try mayDeriveBlocks() else { return MiningSchedule.sealedBlocksMax }
@@ -127,5 +139,13 @@ extension DevelopmentChain {
             }
             try await waitForBlock(head + 1)
         }
+    }
+}
+
+extension ArraySlice<Override.Change> {
+    /// A run has no transactions, so it stays with the block after it.
+    fileprivate var throughFirstSingleBlock: ArraySlice<Override.Change> {
+        let end: Index? = firstIndex { if case .mine(_, run: 0) = $0 { true } else { false } }
+        return end.map { self[...$0] } ?? self
     }
 }

@@ -17,7 +17,8 @@ extension DevelopmentChain {
     func apply(_ changes: Override.Change...) async throws(RPCError) { try await apply(changes) }
 
     func apply(_ changes: [Override.Change]) async throws(RPCError) {
-        if changes.contains(where: \.movesClock) { try await waitForUrgentTransactions() }
+        let endsFastMining: Bool = try endsFastMining(changes)
+        if endsFastMining || changes.contains(where: \.movesClock) { try await waitForUrgentTransactions() }
         guard let service = cheatCodes.overrides else {
             try await carryOut(changes.map { (change) throws(RPCError) in try DevelopmentOrder(change) })
             return
@@ -30,6 +31,17 @@ extension DevelopmentChain {
         // A stalled chain seals none, and the cheat code is in effect all the same.
         guard reschedules, case let height = await service.heightUnderWay(), height > chain.headHeight else { return }
         if await waitForHead(height, atMost: Self.underWayTimeout) { try await submit([], to: service) }
+    }
+
+    /// Whether the changes set the mining mode while blocks come faster than seconds. The blocks of a deadline may have
+    /// passed then, and afterwards no block may come before a jump of the clock.
+    private func endsFastMining(_ changes: [Override.Change]) throws(RPCError) -> Bool {
+        guard changes.contains(where: { if case .miningMode = $0 { true } else { false } }) else { return false }
+        switch try miningMode(at: chain.headHeight) {
+        case .byHand: return false
+        case .every(let milliseconds): return milliseconds < 1_000
+        case .configured, .onDemand: return true
+        }
     }
 
     /// A deadline passes only when its block and its second both have, and mining stops for the blocks. A jump of the
@@ -47,7 +59,7 @@ extension DevelopmentChain {
         }
         guard areIncluded else {
             throw .server(
-                "the clock was not changed: a service has a deadline, and no block has included its transaction")
+                "nothing was changed: a service has a deadline, and no block has included its transaction")
         }
     }
 
