@@ -397,7 +397,12 @@ let featureServices: [Target] = [
 let tools: [Target] = [
     // What a recovery, a council change or an injection does, or why it is refused. The launcher and the simulator
     // carry out these plans.
-    pure("Plans", uses: ["Primitives", "Chain", "FaultProofs", "Coordination", "FaultCatalog", "Ranger", "Incidents"]),
+    pure(
+        "Plans",
+        uses: [
+            "Primitives", "Crypto", "Chain", "FaultProofs", "Governance", "Coordination", "FaultCatalog", "Ranger",
+            "Incidents",
+        ]),
     // Scenarios, the fault catalog, and the evaluation of results.
     pure("Lab", uses: ["Primitives", "LinkModel", "Chain", "FaultProofs", "FaultCatalog", "Ranger", "Incidents"]),
     // Many nodes and agents on a simulated network, clock and disk. A seed determines the run.

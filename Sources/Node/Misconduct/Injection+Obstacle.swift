@@ -59,8 +59,3 @@ extension Injection {
             || (fault, seed) == (other.fault, other.seed) && actor == other.actor
     }
 }
-
-/// The validators that the best connected one reaches directly, with itself. Injections prefer them during a partition.
-package func largestSide(of validators: [String], isCut: (String, String) -> Bool) -> [String] {
-    validators.map { one in validators.filter { $0 == one || !isCut(one, $0) } }.max { $0.count < $1.count } ?? []
-}

@@ -6,9 +6,9 @@ internal import FaultCatalog
 internal import IncidentClient
 internal import Incidents
 internal import JSON
-internal import LinkModel
 package import Misconduct
 package import NodeAPI
+internal import Plans
 internal import Primitives
 
 // Scheduling a fault on all nodes while the chain advances.
@@ -26,15 +26,7 @@ extension FaultLab {
     /// Sends the order to the running nodes, so that each knows its part: the acting node commits the fault,
     /// and for level S a quorum skips its checks at that height.
     public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
-        let running: [NodeRecord] = network.reachableNodes
-        let actor: NodeRecord? = try actor(of: order, among: running)
-        if let actor { try network.requireReachable(actor) }
-        guard !running.isEmpty else { throw network.unavailable() }
-        let colluders: Colluders<Address>? = try order.colluders?.map { name throws(TestnetError) in
-            try network.record.node(name).address
-        }
-        let plan: InjectionPlan = try await avoidingPartition(
-            InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes, colluders: colluders))
+        let plan: InjectionPlan = try await plan(order)
         var informed: [NodeRecord] = []
         do throws(TestnetError) { return try await schedule(plan, informing: &informed) } catch {
             // An order that any node has refused must not occur at the others.
@@ -71,25 +63,30 @@ extension FaultLab {
         }
     }
 
-    /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
-    private func avoidingPartition(_ plan: InjectionPlan) async throws(TestnetError) -> InjectionPlan {
-        let cut: LinkTable = Links(network).cut
-        guard !cut.isEmpty, plan.order.censorship == nil, plan.order.custom?.messages.isEmpty != false
-        else { return plan }
-        let side: [String] = largestSide(of: plan.nodes.filter { $0.role == .council }.map(\.name)) {
-            cut[$0, $1] != nil
+    private func plan(_ order: FaultOrder) async throws(TestnetError) -> InjectionPlan {
+        let all: [NodeRecord] = network.record.nodes
+        let colluders: Colluders<Address>? = try order.colluders?.map { name throws(TestnetError) in
+            try network.record.node(name).address
         }
+        let named: Address? = try order.node.map(network.record.node)?.address ?? colluders?.members.first
+        let diagnosis: Diagnosis = .init(await network.surveyor().ask(.status).survey)
+        let audience: InjectionAudience = try network.plan(
+            from: diagnosis, orSay: "cannot inject \(order.fault.rawValue)"
+        ) { diagnosis throws(PlanRefusal) in
+            try InjectionAudience(
+                of: order.fault, by: named,
+                outlastsPartition: order.censorship != nil || order.custom?.messages.isEmpty == false, in: diagnosis)
+        }
+        let plan: InjectionPlan = .init(
+            order: order, actor: all.first { $0.address == audience.actor },
+            nodes: all.filter { audience.responding.contains($0.address) }, all: all, colluders: colluders)
+        guard let preferred = audience.preferred else { return plan }
         var smaller: InjectionPlan = plan
-        smaller.nodes = plan.nodes.filter { node in
-            side.contains { node.role == .council ? $0 == node.name : cut[$0, node.name] == nil }
-        }
-        guard !side.isEmpty, plan.actor.map(smaller.nodes.contains) != false else { return plan }
+        smaller.nodes = all.filter { preferred.contains($0.address) }
         // Far enough ahead that the chain cannot overtake the check.
-        let height: Height = plan.order.height.height(from: try await head(of: smaller.nodes) + Self.checkMargin)
-        return try await refusals(
-            of: TestnetAPI.inject(smaller.request(at: height, onlyChecking: true)), at: smaller.nodes
-        )
-        .isEmpty ? smaller : plan
+        let height: Height = order.height.height(from: (diagnosis.head ?? 0) + Self.checkMargin)
+        let check: FaultRequest = smaller.request(at: height, onlyChecking: true)
+        return try await refusals(of: TestnetAPI.inject(check), at: smaller.nodes).isEmpty ? smaller : plan
     }
 
     private func refusals(of request: RPCRequest<some Any>, at nodes: [NodeRecord]) async throws(TestnetError)
@@ -218,12 +215,6 @@ extension FaultLab {
     /// The highest block that is sealed or under way.
     private func activeHeight(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
         try await statuses(of: nodes).map { max($0.activeHeight, $0.headHeight) }.max() ?? 0
-    }
-
-    /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.
-    private func actor(of order: FaultOrder, among running: [NodeRecord]) throws(TestnetError) -> NodeRecord? {
-        if let name = order.node ?? order.colluders?.members.first { return try network.record.node(name) }
-        return order.fault.row.author == .ranger ? running.first { $0.role == .ranger } : nil
     }
 }
 

@@ -7,6 +7,7 @@ import Lab
 import LinkModel
 import Misconduct
 import Node
+import Plans
 import Primitives
 import Ranger
 
@@ -144,6 +145,13 @@ extension LabRun {
                     })
             }
         } catch { return "\(error)" }
+        let audience: InjectionAudience
+        do {
+            audience = try InjectionAudience(
+                of: kind, by: actor, outlastsPartition: step.censors != nil || custom?.messages.isEmpty == false,
+                in: diagnosis)
+        } catch { return error.reason }
+        actor = audience.actor
         var injection = Injection(
             fault: kind, level: level, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         (injection.id, injection.colluders) = (UInt64(act.step + 1), colluders)
@@ -154,7 +162,7 @@ extension LabRun {
         }
         let isFlexible: Bool = step.isFlexible || step.moment != .height(height, round: round)
         injection.setTiming(isFlexible: isFlexible, repeats: step.repeats)
-        if let refusal = schedule(&injection) { return views(of: nil).naming(refusal) }
+        if let refusal = schedule(&injection, for: audience) { return views(of: nil).naming(refusal) }
         world.order(injection)
         act.arm(
             fault, id: injection.id, height: injection.height, round: injection.round, actor: actor,
@@ -171,28 +179,21 @@ extension LabRun {
             ?? Self.voter(of: machine).address
     }
 
-    func isCut(_ one: String, _ other: String) -> Bool {
-        world.linkModel.table[one, other]?.isCut == true
-    }
-
     var head: Height { indices.map { world.machines[$0].disk.store.tail.height }.max() ?? 0 }
 
     var running: [Int] { indices.filter { world.machines[$0].isOn && !world.paused.contains($0) } }
 
-    /// Chooses the nodes and the height as the launcher does: without those that are cut off, if that is possible.
+    /// Completes the injection with its absent nodes and its height.
     ///
     /// - Returns: Why nodes refuse it, or nil.
-    private func schedule(_ injection: inout Injection) -> String? {
-        let side: [String] = largestSide(of: running.filter { !world.isRanger($0) }.map(world.name), isCut: isCut)
-        let preferred: [Int] = running.filter { world.isRanger($0) || side.contains(world.name($0)) }
-        var refusal: String? = "the selected node is not running"
-        for chosen in injection.custom?.messages.isEmpty == false || injection.censorship != nil
-            ? [running] : [preferred, running]
-        {
-            let nodes: [ByzantineNode<SimulatedScheme>] = chosen.compactMap { world.machines[$0].byzantine }
-            injection.absent = indices.filter { !chosen.contains($0) }.map { world.machines[$0].address }
-            guard let first = nodes.first, injection.actor.map(injection.absent.contains) != true else { continue }
-            let moved: Injection = injection.moved(to: first.effectiveHeight(of: injection))
+    private func schedule(_ injection: inout Injection, for audience: InjectionAudience) -> String? {
+        let machines: [SimulatedMachine] = indices.map { world.machines[$0] }
+        var refusal: String?
+        for chosen in [audience.preferred, audience.responding].compactMap(\.self) {
+            let nodes: [ByzantineNode<SimulatedScheme>] = machines.filter { chosen.contains($0.address) }
+                .compactMap(\.byzantine)
+            injection.absent = machines.map(\.address).filter { !chosen.contains($0) }
+            let moved: Injection = injection.moved(to: nodes[0].effectiveHeight(of: injection))
             refusal = nodes.compactMap { $0.refusal(of: moved) }.first
             guard refusal == nil else { continue }
             injection = moved
