@@ -36,6 +36,8 @@ extension SimulateCommand {
         [
             "scenario": .string(assessment.scenario.name), "reasons": .texts(assessment.reasons),
             "convicted": .texts(assessment.convicted), "explanation": .texts(assessment.explanation),
+            "council": assessment.council.map(JSONValue.texts) ?? .null,
+            "refusedSteps": .array(assessment.refusedSteps.map { .integer(Int64($0)) }),
         ]
     }
 

@@ -42,14 +42,14 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
     let failedStep: Int = observations.acts.first { $0.refusal != nil || !$0.isConfirmed }?.step ?? .max
     let isRefuted: Bool =
         !(wrongAccusations + comparison.unexpectedForks + observations.troubles).isEmpty
-        || unmet.contains(where: \.isChecked)
+        || unmet.contains(where: \.isChecked) || observations.acts.contains { $0.wasRefused == false }
         || findings.contains { $0.step < failedStep && $0.isFailed && $0.isChecked }
         || observations.acts.contains { $0.step < failedStep && !observations.unmatchedRules(of: $0).isEmpty }
     return Assessment(
         scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, unreadProofs: comparison.unreadProofs,
         findings: findings, proofs: comparison.proofs(of: findings),
         convicted: observations.guilty(in: observations.verifiedFlags),
-        isRefuted: isRefuted)
+        refusedSteps: observations.acts.filter { $0.wasRefused == true }.map(\.step), isRefuted: isRefuted)
 }
 
 /// What came of the expectations of one step so far: a runner goes on to the next step once none is open.

@@ -1,3 +1,4 @@
+package import Incidents
 public import Primitives
 
 /// What came of a scenario.
@@ -15,6 +16,8 @@ public struct Assessment: Sendable, Hashable {
     public let proofs: [ShownProof]
     /// By name, the validators that any verified proof of the run convicts, whether or not it was expected.
     public let convicted: [String]
+    /// The indices of the steps that were refused, as the scenario expects.
+    public let refusedSteps: [Int]
     /// Whether it is red for what the network did, rather than for a step or a check that could not be performed.
     public let isRefuted: Bool
 
@@ -23,7 +26,16 @@ public struct Assessment: Sendable, Hashable {
     /// Empty until the runner has called `measure`.
     public internal(set) var measurement: RunMeasurement = .init()
 
+    /// By name, the validators at the end of the run. Nil if no node has reported them.
+    public private(set) var council: [String]?
+
     public var isGreen: Bool { reasons.isEmpty }
+
+    package mutating func readCouncil(from diagnosis: Diagnosis) {
+        guard let members = diagnosis.leader?.status?.council else { return }
+        council = members.map { member in diagnosis.survey.nodes.first { $0.address == member }?.name ?? "\(member)" }
+            .sorted()
+    }
 
     /// The height of the first injection that did not occur or whose step failed. Nil if the cause lies elsewhere.
     public func heightInQuestion(_ seen: Observations) -> Height? {

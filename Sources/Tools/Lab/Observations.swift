@@ -51,6 +51,8 @@ public struct Observations: Sendable, Hashable {
         public var missed: String?
         /// For a snapshot: the latest block.
         public var head: Height?
+        /// For a step that expects a refusal: whether it was refused. Nil for other steps, and after another failure.
+        var wasRefused: Bool?
 
         public init(
             step: Int, at: Duration, refusal: String? = nil, height: Height? = nil, round: UInt64? = nil,

@@ -70,6 +70,8 @@ public struct Scenario: Sendable, Hashable {
         public var censors: [String]?
         /// For an injection. Nil for as many as its fault needs.
         public var colluders: Colluders<String>?
+        /// Whether its action must be refused. The run then continues.
+        public var expectsRefusal: Bool = false
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)

@@ -54,7 +54,7 @@ extension Scenario {
         ] where !range.contains(found) {
             return .outOfRange(what: what, expected: range, found: found)
         }
-        guard steps.contains(where: { !$0.expectations.isEmpty }) else { return .noExpectation }
+        guard steps.contains(where: { !$0.expectations.isEmpty || $0.expectsRefusal }) else { return .noExpectation }
         let names = nodeNames
         for (index, step) in steps.enumerated() {
             let named = step.disruption.names + (step.colluders?.members ?? []) + step.expectations.flatMap(\.names)
@@ -70,6 +70,12 @@ extension Scenario {
             if let name = steps[index].disruption.motion?.node, !councilNames.contains(name) {
                 return .impossibleStep(
                     index, reason: "\(name) is a ranger, and only validators join or leave the council")
+            }
+            if steps[index].expectsRefusal,
+                !Disruption.Kind.refusable.contains(where: { $0 == steps[index].disruption.kind })
+            {
+                let actions: String = Disruption.Kind.refusable.map(\.rawValue).joined(separator: ", ")
+                return .impossibleStep(index, reason: "only these actions can be refused: \(actions)")
             }
             if let reason = rollbackProblem(atStep: index) ?? problem(withColludersOf: steps[index]) {
                 return .impossibleStep(index, reason: reason)
@@ -88,7 +94,8 @@ extension Scenario {
     }
 
     private func rollbackProblem(atStep index: Int) -> String? {
-        let (step, earlier) = (steps[index], steps[..<index])
+        let step: Step = steps[index]
+        let earlier: [Step] = steps[..<index].filter { !$0.expectsRefusal }
         if step.disruption == .rewind(to: nil) {
             // A rollback to a given block may discard the block of the snapshot.
             let latest = earlier.map(\.disruption).last {

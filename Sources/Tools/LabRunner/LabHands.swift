@@ -35,13 +35,15 @@ struct LabHands: Sendable {
         }
         let begin = notebook.now
         var act = Observations.Act(step: step, at: begin, effect: nil)
+        var isRefusal: Bool = false
         do throws(TestnetError) {
             try await perform(scenario.steps[step], step, &act, &background)
         } catch {
             act.refusal = error.description
+            isRefusal = notebook.now <= scenario.patience
         }
-        let done = act
-        notebook.tell { $0.tell(done) }
+        if isRefusal { notebook.cancelRollback() }
+        notebook.tell { $0.tell(act, of: scenario.steps[step], isRefusal: isRefusal) }
         startChecks(ofStep: step, &background)
     }
 

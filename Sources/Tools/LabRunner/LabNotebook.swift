@@ -42,6 +42,8 @@ final class LabNotebook: Sendable {
     /// Blocks are ignored from now on until the rollback is told, because nodes differ in which chain they show.
     func beginRollback() { contents.withLock { $0.isRollingBack = true } }
 
+    func cancelRollback() { contents.withLock { $0.isRollingBack = false } }
+
     func endRollback(to height: UInt64, common: UInt64, byStep step: Int) {
         contents.withLock { contents in
             (contents.seen.now, contents.isRollingBack) = (now, false)
@@ -52,11 +54,14 @@ final class LabNotebook: Sendable {
     var rollbacks: [Observations.Rollback] { contents.withLock { $0.seen.rollbacks } }
 
     /// Runs `body` only if a block that was requested after `rollbacks` rollbacks is still on the chain.
-    func tellBlock(after rollbacks: Int, _ body: (inout Observations) -> Void) {
+    ///
+    /// - Returns: Whether it has run.
+    func tellBlock(after rollbacks: Int, _ body: (inout Observations) -> Void) -> Bool {
         contents.withLock { contents in
-            guard !contents.isRollingBack, contents.seen.rollbacks.count == rollbacks else { return }
+            guard !contents.isRollingBack, contents.seen.rollbacks.count == rollbacks else { return false }
             contents.seen.now = now
             body(&contents.seen)
+            return true
         }
     }
 

@@ -172,6 +172,8 @@ public struct LabReport: Sendable {
             "detectedBy": .array((assessment?.detectors ?? []).map { .string($0) }),
             "first": time(assessment?.first), "all": time(assessment?.all), "took": time(row.took),
             "convicted": .array((assessment?.convicted ?? []).map { .string($0) }),
+            "council": assessment?.council.map(JSONValue.texts) ?? .null,
+            "refusedSteps": .array((assessment?.refusedSteps ?? []).map { .integer(Int64($0)) }),
             "proofs": .array((assessment?.proofs ?? []).map(json)),
             "findings": .array(
                 (assessment?.findings ?? []).map { finding in

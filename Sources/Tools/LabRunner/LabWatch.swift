@@ -185,7 +185,7 @@ struct LabWatch: Sendable {
         let head: Height = try results.value(of: height)
         while known.head < head {
             let last = min(head, known.head + Self.blocksMax)
-            try await readBlocks(known.head + 1...last, after: known.rollbacks, node, client)
+            guard try await readBlocks(known.head + 1...last, after: known.rollbacks, node, client) else { return }
             known.head = last
         }
         notebook.tell { $0.tellReading(of: .blocks, at: node.name) }
@@ -208,22 +208,25 @@ struct LabWatch: Sendable {
         }
     }
 
+    /// - Returns: False if a rollback is under way. The blocks must be read again, because it may be refused.
     private func readBlocks(
         _ heights: ClosedRange<Height>, after rollbacks: Int, _ node: NodeRecord, _ client: RPCClient
-    ) async throws(RPCClientError) {
+    ) async throws(RPCClientError) -> Bool {
         let requests = heights.map { (hash: EthAPI.blockHash(at: $0), seals: CouncilAPI.certificate(.height($0))) }
         let results: BatchResults = try await client.mixedBatch(requests.flatMap { [$0.hash.raw, $0.seals.raw] })
         for (height, request) in zip(heights, requests) {
             let certificate: CommitCertificate? = try results.value(of: request.seals)?.certificate
             guard let hash = try results.value(of: request.hash) else { continue }
-            notebook.tellBlock(after: rollbacks) { seen in
+            let isCurrent: Bool = notebook.tellBlock(after: rollbacks) { seen in
                 seen.tell(
                     Observations.Block(
                         node: node.name, at: seen.now, height: height, hash: hash,
                         round: certificate?.round ?? 0, sealers: certificate?.seals.map(\.validator) ?? []))
                 seen.tellProgress(to: height, round: nil)
             }
+            guard isCurrent else { return false }
         }
+        return true
     }
 
     // MARK: Counts

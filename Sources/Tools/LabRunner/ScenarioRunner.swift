@@ -145,6 +145,7 @@ public struct ScenarioRunner: Sendable {
         var seen: Observations = await proofs.run()
         await seen.readRecordsOfAccused(among: network.reachableNodes, of: network)
         var assessment: Assessment = assess(runner.scenario, seen)
+        assessment.readCouncil(from: await network.diagnosis())
         let running: [String] = await times.read()
         assessment.measure(times.log, of: seen, running: running, origin: firstHeight)
         guard !assessment.isGreen, !Task.isCancelled else { return assessment }

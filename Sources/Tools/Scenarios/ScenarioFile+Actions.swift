@@ -13,10 +13,12 @@ extension ScenarioOutline {
     mutating func step(_ json: JSONValue) throws(JSONMismatch) -> Scenario.Step {
         let reader: JSONReader = try .init(json, options: .readsNull)
         let expect: String = "expect"
+        let refused: String = "refused"
         var step: Scenario.Step = try reader.term(
-            namedBy: NameKey.action, among: actions, commonKeys: moment.names + [expect])
+            namedBy: NameKey.action, among: actions, commonKeys: moment.names + [expect, refused])
         disruptions.append(step.disruption)
         step.moment = try moment.read(reader)
+        step.expectsRefusal = try reader.optional(refused, .bool) ?? false
         let item: JSONFormat<Expectation> = .scenarioValue("an object", read: expectation)
         step.expectations = try reader.optional(expect, .array(item, max: Scenario.expectationsMax)) ?? []
         return step

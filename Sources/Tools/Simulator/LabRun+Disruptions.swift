@@ -16,7 +16,9 @@ extension LabRun {
     mutating func act(_ step: Int) {
         var act = Observations.Act(step: step, at: seen.now, effect: nil)
         if step == skippedStep { act.effect = seen.now } else { act.refusal = perform(scenario.steps[step], &act) }
-        seen.tell(act)
+        // Any other failure of a simulated action is a timeout, or an oracle's objection.
+        let isRefusal: Bool = act.refusal != nil && seen.now <= scenario.patience && world.oracle.violation == nil
+        seen.tell(act, of: scenario.steps[step], isRefusal: isRefusal)
     }
 
     /// - Returns: Why it could not be done, or nil.

@@ -193,6 +193,7 @@ struct LabRun {
         if let violation = world.oracle.violation { seen.trouble("\(violation)") }
         tellReadings()
         var assessment: Assessment = assess(scenario, seen)
+        assessment.readCouncil(from: diagnosis)
         for index in indices { readTimes(at: index) }
         assessment.measure(times, of: seen, running: running.map(world.name))
         if !assessment.isGreen { assessment.explanation = explanation(of: assessment.heightInQuestion(seen)).lines }
