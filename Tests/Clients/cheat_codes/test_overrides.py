@@ -248,6 +248,24 @@ class Together(unittest.TestCase):
         self.assertTrue(rpc("evm_revert", snapshot))
         self.assertEqual((rpc("eth_blockNumber"), rpc("anvil_getAutomine")), (height, True))
 
+    def test_a_value_that_races_with_an_addition_is_set_or_its_call_fails(self):
+        network = self.enterContext(Network(rangers=0))
+        slow, *others = network.clients
+        slow("evm_setAutomine", True)
+        network.run("delay", "cn1", "150ms")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for number, node in enumerate(others):
+                account = f"0x{0x9900 + number:040x}"
+                setting = pool.submit(slow.answer, "anvil_setBalance", account, 5)
+                wait_until("the value at its node", lambda account=account: balance(slow, account))
+                adding = pool.submit(node, "anvil_addBalance", account, 100)
+                wait_until("a change at the other node", lambda node=node, account=account: balance(node, account))
+                node.pay()
+                adding.result()
+                expected = (5, 105) if "result" in setting.result() else (100,)
+                node("evm_mine")
+                self.assertIn(network.everywhere("eth_getBalance", account), [{json.dumps(hex(peb))} for peb in expected])
+
     def test_load_waits_for_a_validator_that_lags(self):
         network = self.enterContext(Network(rangers=0, blockTime="250ms"))
         network.run("delay", "cn4", "400ms")

@@ -36,6 +36,7 @@ SIMULATED = {
     "seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"],
     "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"], "shards": ["--shards"],
     "diagnosis": ["--feature", "diagnosis"], "verdicts": ["--feature", "verdicts"], "colluders": ["--feature", "colluders"],
+    "cheat-codes": ["--feature", "cheat-codes"],
 }
 # Nothing that ends takes so long.
 PATIENCE = 1_200
