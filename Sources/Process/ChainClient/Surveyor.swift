@@ -10,7 +10,7 @@ package struct Surveyor: Sendable {
     package enum Depth: Sendable {
         /// Only their `council_status`.
         case status
-        /// Also their blocks at the heights where two branches would differ.
+        /// Also the block hashes that show whether and where their branches part.
         case blocks
         /// Also the votes of the next height, and what peers know about the nodes that have not responded.
         case full
@@ -49,10 +49,11 @@ package struct Surveyor: Sendable {
             CouncilAPI.status(), CouncilAPI.heightRecords(nil)
         )
         var survey: Survey = blank
-        var responses: [Response?] = await send(timeout: timeout, to: survey.nodes) { node in
+        let batches: [[RawRequest]] = survey.nodes.map { node in
             guard node.failure == nil, [.running, .unknown].contains(node.process) else { return [] }
             return [status.raw] + (depth == .full ? [records.raw] : []) + extra(node)
         }
+        var responses: [Response?] = await send(batches, timeout: timeout)
         for case (let index, let response?) in responses.enumerated() {
             do throws(RPCClientError) {
                 // The shards' router lacks these methods.
@@ -63,29 +64,30 @@ package struct Surveyor: Sendable {
                 (survey.nodes[index].failure, responses[index]) = (error.description, .failure(error))
             }
         }
-        if depth != .status { await compareBlocks(in: &survey) }
+        if depth != .status { survey = await searchBranches(in: survey) }
         if depth == .full { await askWitnesses(in: &survey) }
         return (survey, responses)
     }
 
-    /// A node that fails now leaves its blocks unknown.
-    private func compareBlocks(in survey: inout Survey) async {
-        let (heights, current): ([Height], [String]) = (survey.heightsToCompare, survey.currentNodes.map(\.name))
-        func lower(than node: Survey.Node) -> [Height] {
-            current.contains(node.name) ? heights.filter { $0 < node.status?.servedHeight ?? 0 } : []
+    /// A node that fails now, or has followed a rollback in the meantime, leaves its blocks unknown.
+    private func searchBranches(in survey: Survey) async -> Survey {
+        func request(_ heights: [Height]) -> RPCRequest<PositionReport> {
+            var request: PositionRequest = .init()
+            request.heights = heights
+            return CoordinationAPI.position(request)
         }
-        // It comes last, and shows whether a rollback has replaced the blocks in the meantime.
-        let position: RPCRequest<PositionReport> = CoordinationAPI.position(nil)
-        let responses: [Response?] = await send(timeout: timeout, to: survey.nodes) { node in
-            lower(than: node).isEmpty ? [] : lower(than: node).map { EthAPI.blockHash(at: $0).raw } + [position.raw]
+        var search: BranchSearch = .init(survey)
+        while let questions = search.questions {
+            let responses: [Response?] = await send(
+                questions.map { $0.isEmpty ? [] : [request($0).raw] }, timeout: timeout)
+            search.record(
+                survey.nodes.indices.map { index in
+                    let report: PositionReport? = responses[index]?.value(of: request(questions[index]))
+                    guard report?.position?.eraID == survey.nodes[index].status?.eraID else { return [] }
+                    return report?.node?.blocks.map { ($0.height, $0.hash) } ?? []
+                })
         }
-        for case (let index, .success(let results)?) in responses.enumerated() {
-            let node: Survey.Node = survey.nodes[index]
-            guard (try? results.value(of: position))?.position?.eraID == node.status?.eraID else { continue }
-            survey.nodes[index].blocks = lower(than: node).compactMap { height in
-                (try? results.value(of: EthAPI.blockHash(at: height))).map { (height, $0) }
-            }
-        }
+        return search.survey
     }
 
     /// Asks a peer of each node that has not responded whether that node responds over their link.
@@ -98,9 +100,8 @@ package struct Surveyor: Sendable {
                     && witness.status?.peers.contains(node.address) == true
             }
             guard !linked.isEmpty else { continue }
-            let responses: [Response?] = await send(timeout: Self.witnessTimeout, to: survey.nodes) {
-                $0.name == witness.name ? [request.raw] : []
-            }
+            let responses: [Response?] = await send(
+                survey.nodes.map { $0.name == witness.name ? [request.raw] : [] }, timeout: Self.witnessTimeout)
             // After a timeout, there is no time to ask the next one. A node without a roster cannot tell.
             guard case .success(let results) = responses.compactMap(\.self).first else { return }
             guard let seen = try? results.value(of: request).nodes else { continue }
@@ -111,11 +112,10 @@ package struct Surveyor: Sendable {
         }
     }
 
-    private func send(timeout: Duration, to nodes: [Survey.Node], _ requests: (Survey.Node) -> [RawRequest]) async
-        -> [Response?]
-    {
+    /// - Parameter batches: One for each node. An empty one is not sent.
+    private func send(_ batches: [[RawRequest]], timeout: Duration) async -> [Response?] {
         await withTaskGroup(of: (Int, Response).self) { group in
-            for (index, batch) in nodes.map(requests).enumerated() where !batch.isEmpty {
+            for (index, batch) in batches.enumerated() where !batch.isEmpty {
                 group.addTask {
                     let client: RPCClient = NodeSelector.prober(addresses[index], timeout: timeout)
                     defer { client.close() }
@@ -124,7 +124,7 @@ package struct Surveyor: Sendable {
                     }
                 }
             }
-            return await group.reduce(into: [Response?](repeating: nil, count: nodes.count)) { $0[$1.0] = $1.1 }
+            return await group.reduce(into: [Response?](repeating: nil, count: batches.count)) { $0[$1.0] = $1.1 }
         }
     }
 }

@@ -13,7 +13,7 @@ extension NetworkInquiry {
 
     /// Compares the branches of all nodes, during a partition or after they have halted.
     package func conflicts() async throws(ChainError) -> Conflicts {
-        let diagnosis: Diagnosis = .init(await surveyor.ask(.status).survey)
+        let diagnosis: Diagnosis = .init(await surveyor.ask(.blocks).survey)
         let nodes: [Survey.Node] = diagnosis.survey.nodes
         let readers: [BranchReader] = zip(nodes, surveyor.addresses).compactMap { node, address in
             guard diagnosis.isCurrent(node.name), let status = node.status else { return nil }
@@ -25,22 +25,28 @@ extension NetworkInquiry {
         guard !readers.isEmpty else {
             throw .unavailable(reason: nodes.compactMap(\.failure).last ?? "no node is running")
         }
-        let proven: StopReport? = diagnosis.stop.flatMap { $0.report.cause == .fork ? $0.report : nil }
+        let unchecked: [String] = diagnosis.uncomparedNodes.map(\.name)
         var conflicts: Conflicts = .init()
-        if let height = [try await readers.firstDifference(), proven?.height].compactMap(\.self).min() {
-            conflicts = try await compare(
-                readers.sides(at: height), at: height, convicted: proven?.signers ?? [], among: nodes)
+        if let fork = diagnosis.fork {
+            guard fork.isExact else {
+                throw .failed("cannot compare the branches", reason: "\(unchecked.enumeration) could not be read")
+            }
+            let proven: StopReport? = diagnosis.stop.flatMap { $0.report.cause == .fork ? $0.report : nil }
+            conflicts = try await compare(fork, with: readers, convicted: proven?.signers ?? [], among: nodes)
         }
-        conflicts.unchecked = nodes.map(\.name).filter { !diagnosis.isCurrent($0) }
+        conflicts.unchecked = unchecked
         return conflicts
     }
 
-    private func compare(_ sides: [[BranchReader]], at height: Height, convicted: [Address], among nodes: [Survey.Node])
-        async throws(ChainError) -> Conflicts
-    {
-        let longest: [BranchReader] = sides.compactMap { $0.max { $0.head < $1.head } }
+    private func compare(
+        _ fork: ForkPoint, with readers: [BranchReader], convicted: [Address], among nodes: [Survey.Node]
+    ) async throws(ChainError) -> Conflicts {
+        let height: Height = fork.height
+        let longest: [BranchReader] = fork.sides.compactMap { side in
+            readers.filter { side.contains($0.name) }.max { $0.head < $1.head }
+        }
         var branches: [Conflicts.Branch] = []
-        for (side, reader) in zip(sides, longest) {
+        for (side, reader) in zip(fork.sides, longest) {
             var (blocks, transactions): ([StoredBranch.Block], Int) = ([], 0)
             while case let next = blocks.last.map({ $0.last + 1 }) ?? height, next <= reader.head,
                 blocks.count < Self.branchBlocksMax, transactions < Self.branchTransactionsMax
@@ -49,7 +55,7 @@ extension NetworkInquiry {
                 blocks += page
                 transactions += page.reduce(0) { $0 + $1.transactions.count }
             }
-            branches.append(Conflicts.Branch(nodes: side.map(\.name), blocks: blocks, head: reader.head))
+            branches.append(Conflicts.Branch(nodes: side, blocks: blocks, head: reader.head))
         }
         var conflicts: Conflicts = .init(at: height, between: branches, convicted: convicted, among: nodes)
         let accounts: [Address] = Array(conflicts.accounts.prefix(StoredBranch.accountsMax))
@@ -81,35 +87,5 @@ private struct BranchReader: Sendable {
             branch.balances.count == accounts.count
         else { throw .failed("cannot compare the branches", reason: "the chain of \(name) has changed meanwhile") }
         return branch
-    }
-}
-
-extension [BranchReader] {
-    /// The nodes that have this height, grouped by their block.
-    fileprivate func sides(at height: Height) async throws(ChainError) -> [[BranchReader]] {
-        var blocks: [(reader: BranchReader, hash: Hash32)] = []
-        for reader in self where reader.head >= height {
-            blocks.append((reader, try await reader.read(from: height, count: 1).blocks[0].hash))
-        }
-        return blocks.map(\.hash).distinct.map { hash in blocks.filter { $0.hash == hash }.map(\.reader) }
-    }
-
-    /// The lowest height at which two nodes have different blocks.
-    fileprivate func firstDifference() async throws(ChainError) -> Height? {
-        var common: Height = 0
-        for head in map(\.head).distinct.sorted() {
-            let rivals: [BranchReader] = try await sides(at: head).map { $0[0] }
-            guard rivals.count > 1 else {
-                common = head
-                continue
-            }
-            var differing: Height = head
-            while differing - common > 1 {
-                let middle: Height = common + (differing - common) / 2
-                if try await rivals.sides(at: middle).count > 1 { differing = middle } else { common = middle }
-            }
-            return differing
-        }
-        return nil
     }
 }

@@ -38,12 +38,16 @@ extension LabRun {
         var survey: Survey = .init(indices.map(surveyEntry))
         (survey.chainID, survey.genesis) = (world.genesis.rules.chainID, world.genesis.hash)
         (survey.blockPeriod, survey.now) = (scenario.blockTime, world.wallClock / 1_000)
-        let heights: [Height] = survey.heightsToCompare
-        for (place, index) in indices.enumerated() {
-            let head: Height = survey.nodes[place].status?.servedHeight ?? 0
-            survey.nodes[place].blocks = heights.filter { $0 < head }.map { ($0, world.hash(at: $0, of: index)) }
+        var search: BranchSearch = .init(survey)
+        while let questions = search.questions {
+            search.record(
+                zip(indices, questions).map { index, heights in
+                    heights.compactMap { height in
+                        world.machines[index].disk.blocks.hash(at: height).map { (height, $0) }
+                    }
+                })
         }
-        return Diagnosis(survey)
+        return Diagnosis(search.survey)
     }
 
     private func surveyEntry(_ index: Int) -> Survey.Node {

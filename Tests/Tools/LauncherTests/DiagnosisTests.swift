@@ -79,7 +79,7 @@ struct `A fork is ruled out` {
         #expect(!Sample { $0.edit([5]) { $0.headHash = UInt256(1).hash } }.diagnosis.excludesFork)
         var lagging = Sample { $0.edit([5]) { $0.headHeight = 11 } }
         #expect(!lagging.diagnosis.excludesFork)
-        for index in 0..<5 { lagging.survey.nodes[index].blocks = [(11, .zero)] }
+        for index in 0..<5 { lagging.survey.nodes[index].blocks = [11: .zero] }
         #expect(lagging.diagnosis.excludesFork)
     }
 }
@@ -141,13 +141,13 @@ struct DiagnosisTests {
         ({ $0.edit([1, 5]) { $0.headHash = UInt256(1).hash } }, .failing, ["chain.fault chain 7: heal"]),
         (
             {
-                $0.edit([5]) { $0.headHeight = 11 }; $0.survey.nodes[0].blocks = [(11, UInt256(1).hash)]
+                $0.edit([5]) { $0.headHeight = 11 }; $0.survey.nodes[0].blocks = [11: UInt256(1).hash]
             }, .failing,
             ["chain.fault chain 7: heal"]
         ),
         (
             {
-                $0.edit([5]) { $0.headHeight = 11 }; $0.survey.nodes[0].blocks = [(11, .zero)]
+                $0.edit([5]) { $0.headHeight = 11 }; $0.survey.nodes[0].blocks = [11: .zero]
             }, .healthy, []
         ),
         // A validator that has moved still counts for the quorum, and so does one that is busy.

@@ -2,13 +2,28 @@ import Primitives
 import Ranger
 
 extension Diagnosis {
+    /// The fork of the present era, whether or not it is proven.
+    package var fork: ForkPoint? { knownBranches.fork }
+
+    /// The fork, unless a known fault at or below its height explains it.
+    package var branches: ForkPoint? { fork.flatMap { $0.height <= stop?.report.lastGoodHeight ?? .max ? $0 : nil } }
+
+    /// The nodes that may be on a branch that `fork` lacks: they have not responded, or are in an earlier era.
+    package var uncomparedNodes: [Survey.Node] {
+        survey.nodes.filter { !isCurrent($0.name) || !knownBranches.missingHeights(of: $0).isEmpty }
+    }
+
     /// Whether every node was compared, and all are on one branch. One that is down may hold the only copy of another.
     package var excludesFork: Bool {
-        guard stop == nil, branches == nil else { return false }
-        let heights: [Height] = survey.heightsToCompare
-        return survey.nodes.allSatisfy { node in
-            guard let head = node.status?.headHeight, isCurrent(node.name) else { return node.process == .lost }
-            return heights.allSatisfy { $0 > head || node.hash(at: $0) != nil }
+        stop == nil && fork == nil && uncomparedNodes.allSatisfy { $0.process == .lost }
+    }
+
+    /// Whether nodes are still finding a fork or its signers, so that a recovery might keep a guilty validator.
+    package var isProvingFork: Bool {
+        if branches != nil, linkRemedy == nil { return true }
+        guard stop?.report.cause == .fork else { return false }
+        return current.compactMap(\.status).contains { status in
+            status.pendingEvidence > 0 || status.stopped.map { $0.fault == nil } ?? (linkRemedy == nil)
         }
     }
 }

@@ -33,6 +33,7 @@ package struct Diagnosis: Sendable {
     private(set) var mayBeCutOff: Bool = false
     /// When the head was made, as the user's clock shows it.
     private(set) var headClockTime: String?
+    let knownBranches: KnownBranches
     private let genesis: Hash32?
     private let currentNames: Set<String>
     /// The keys to which a node is connected.
@@ -41,6 +42,7 @@ package struct Diagnosis: Sendable {
     /// - Parameter clockTime: Formats a Unix time.
     package init(_ survey: Survey, clockTime: (UInt64) -> String? = { _ in nil }) {
         (self.survey, current, genesis) = (survey, survey.currentNodes, survey.presentGenesis)
+        knownBranches = KnownBranches(current)
         currentNames = Set(current.map(\.name))
         connected = Set(survey.nodes.flatMap { $0.status?.peers ?? [] })
         leader = current.max { $0.rank < $1.rank }
@@ -86,25 +88,6 @@ package struct Diagnosis: Sendable {
             .min { rank($0.0, $0.1) < rank($1.0, $1.1) }
     }
 
-    /// The lowest compared height at which nodes have different blocks, unless a known fault explains that.
-    package var branches: (height: Height, sides: [[String]])? {
-        let lastGood: Height = stop?.report.lastGoodHeight ?? .max
-        for height in survey.heightsToCompare where height <= lastGood {
-            let hashes: [Hash32] = current.compactMap { $0.hash(at: height) }.distinct
-            guard hashes.count > 1 else { continue }
-            return (height, hashes.map { hash in current.filter { $0.hash(at: height) == hash }.map(\.name) })
-        }
-        return nil
-    }
-
-    /// Whether nodes are still finding a fork or its signers, so that a recovery might keep a guilty validator.
-    package var isProvingFork: Bool {
-        guard stop?.report.cause == .fork else { return branches != nil && linkRemedy == nil }
-        return current.compactMap(\.status).contains { status in
-            status.pendingEvidence > 0 || status.stopped.map { $0.fault == nil } ?? (linkRemedy == nil)
-        }
-    }
-
     /// Why results on this chain cannot be trusted. Nil does not show that the chain is valid: see `bestWitness`.
     package var fault: NetworkFinding? { findings.first { $0.cause == .fault } }
 
@@ -128,9 +111,7 @@ package struct Diagnosis: Sendable {
 
     /// Why the proofs that nodes have may not be all that the blocks up to `height` lead to. Nil if they are.
     package func unfinishedValidation(through height: Height) -> String? {
-        if let (height, _) = branches {
-            return "nodes have different sealed blocks at height \(height), and no proof yet"
-        }
+        if let branches { return "nodes have different sealed blocks at \(branches.place), and no proof yet" }
         for node in current {
             guard let status = node.status else { continue }
             if status.pendingEvidence > 0 { return "\(node.name) is still checking proposals or proofs" }
@@ -181,7 +162,7 @@ package struct Diagnosis: Sendable {
         }
         let recovery: Remedy? = survey.hasParent ? nil : .recover(keepsValidators: !canRemoveSigners)
         let fault: NetworkFinding? =
-            branches.map { finding(.branches(at: $0.height, $0.sides), .heal) }
+            branches.map { finding(.branches($0), .heal) }
             ?? stop.map { finding(.fault($0.report), recovery) }
         guard !isLive, !mayBeCutOff else { return fault.map { [$0] } ?? [] }
         // Starting a validator outside the committee would not help.

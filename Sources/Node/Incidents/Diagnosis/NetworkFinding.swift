@@ -35,8 +35,8 @@ package struct NetworkFinding: Sendable, Hashable {
         case chainDown, stalled
         /// A node has a proof of an invalid sealed block or of a fork, or has halted at one.
         case fault(StopReport)
-        /// Nodes have different sealed blocks at this height, and none has seen both.
-        case branches(at: Height, [[String]])
+        /// Nodes have different sealed blocks at one height, and none has seen both.
+        case branches(ForkPoint)
         case down(HealthFinding.Outage)
         case directoryLost
         case otherGenesis(expected: Hash32)
@@ -112,10 +112,10 @@ package struct NetworkFinding: Sendable, Hashable {
         case .stalled: return finding(.chainStalled, .critical, "no blocks are produced", summary)
         case .fault(let stop):
             return finding(.chainFault, .critical, "halted at \(stop.lastGoodHeight): \(stop.reason)", stop.advice)
-        case .branches(let height, let sides):
+        case .branches(let fork):
             return finding(
                 .chainFault, .critical,
-                "nodes have different sealed blocks at height \(height): \(sides.map(\.listing).joined(separator: " | "))",
+                "nodes have different sealed blocks at \(fork.place): \(fork.sides.map(\.listing).joined(separator: " | "))",
                 "Treat neither branch as final. The nodes prove the fork when they meet, so run \(command), and then "
                     + "`firetower recover`.")
         case .down(let outage): return .down(subject, isRanger: isRanger, outage)

@@ -27,20 +27,17 @@ package struct Survey: Sendable {
         package var respondsToPeer: Bool?
         /// The votes of the next height.
         package var records: [HeightRecord] = []
-        /// Its blocks at the `heightsToCompare`.
-        package var blocks: [(height: Height, hash: Hash32)] = []
+        /// The hashes of its blocks that `BranchSearch` has asked for.
+        package var blocks: [Height: Hash32] = [:]
 
         package init(name: String, address: Address, isRanger: Bool, process: Process) {
             (self.name, self.address, self.isRanger, self.process) = (name, address, isRanger, process)
         }
 
         func hash(at height: Height) -> Hash32? {
-            status?.headHeight == height ? status?.headHash : blocks.first { $0.height == height }?.hash
+            status?.headHeight == height ? status?.headHash : blocks[height]
         }
     }
-
-    /// With more distinct heads, the lowest and the highest ones are compared.
-    private static let comparedHeightsMax: Int = 16
 
     package var nodes: [Node]
     package var chainID: UInt64 = 0
@@ -72,11 +69,5 @@ package struct Survey: Sendable {
         let own: [Node] = nodes.filter { $0.status != nil && $0.status?.genesisHash ?? genesis == genesis }
         let latest: Hash32? = own.compactMap(\.status?.position).max { $1.isInLaterEra(than: $0) }?.eraID
         return own.filter { $0.status?.eraID == latest }
-    }
-
-    /// Two nodes are on one branch if they have the same block at the lower of their heads. Ascending.
-    package var heightsToCompare: [Height] {
-        let heads: [Height] = currentNodes.compactMap(\.status?.headHeight).distinct.sorted()
-        return (Array(heads.prefix(1)) + heads.dropFirst().suffix(Self.comparedHeightsMax - 1))
     }
 }

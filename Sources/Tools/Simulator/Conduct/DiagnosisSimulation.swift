@@ -183,6 +183,7 @@ private struct DiagnosisSimulation {
         expected += stale.map { "missedRollback \($0)" }
         if lab.world.oracle.needsRecovery { expected.append("fault \(chain)") }
         expected += plan.event == .fork ? ["branches \(chain)"] : plan.doubled.map { "keyClash \($0)" }
+        if diagnosis.fork?.height != lab.world.oracle.fork?.height { fail("the fork is misplaced: \(diagnosis.text)") }
         // What comes next shows whether the chain is live.
         let isLive: Bool = pass(atMost: Self.settlingTime) { [names = current.map(\.name)] lab in
             names.contains { lab.world.machines[lab.index(of: $0)].disk.store.tail.height > (heads.max() ?? 0) + 1 }
