@@ -17,9 +17,20 @@ public struct NodeConduct: Sendable, Hashable {
     }
 
     var isRanger: Bool { !scores.contains { $0.validator == node } }
+
+    /// Whether the observation is a silence, and this node has heard the validator: a ranger in the latest blocks of that
+    /// silence, or any node on its branch of a fork. The heights of two branches cannot be compared.
+    fileprivate func refutes(_ seen: ConductObservation, about validator: Address, forkHeight: Height?) -> Bool {
+        guard seen.kind == .silence, let score = scores.first(where: { $0.validator == validator }),
+            let heard = score.lastHeard, !score.observed.contains(where: { $0.kind == .silence })
+        else { return false }
+        if let forkHeight, heard >= forkHeight { return true }
+        return isRanger && seen.last - min(seen.last, heard) < ValidatorScore.silentBlocksMin
+    }
 }
 
-/// The accounts of all nodes as one. Something counts if one ranger reports it, or more than a third of the council.
+/// The accounts of all nodes as one. Something counts if one ranger reports it, or more than a third of the council. Silence
+/// does not count if the validator has been heard elsewhere.
 ///
 /// Verdicts, scenarios, health, metrics and the dashboard all take the conduct of validators from here.
 public struct MergedConduct: Sendable {
@@ -31,7 +42,8 @@ public struct MergedConduct: Sendable {
     public private(set) var scores: [ValidatorScore] = []
     public private(set) var signs: [FaultEvidence.Sighting] = []
 
-    public init(_ all: [NodeConduct]) {
+    /// - Parameter forkHeight: The height at which the nodes' branches part, if they do.
+    public init(_ all: [NodeConduct], forkHeight: Height? = nil) {
         let era: UInt64? = all.map(\.era).max()
         let reports: [NodeConduct] = all.filter { $0.era == era }.sorted {
             ($0.isRanger ? 1 : 0, $0.head) > ($1.isRanger ? 1 : 0, $1.head)
@@ -55,7 +67,10 @@ public struct MergedConduct: Sendable {
                 }
             }
             let lasting: [(witness: NodeConduct, item: ConductObservation)] = confirmed(
-                by: current, { $0.observed + $0.refusals }, isSame: Self.isSame)
+                by: current, { $0.observed + $0.refusals }, isSame: Self.isSame
+            ).filter { _, seen in
+                !reports.contains { $0.refutes(seen, about: score.validator, forkHeight: forkHeight) }
+            }
             let misses: [(witness: NodeConduct, item: FaultSign)] = confirmed(by: reports, \.misses, isSame: ==)
             signs += misses.map { .init($1, by: $0.node) }
             signs += lasting.compactMap { witness, seen in

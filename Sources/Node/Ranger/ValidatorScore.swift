@@ -14,6 +14,8 @@ public struct ValidatorScore: Sendable, Hashable {
     /// Heights whose voting this node has witnessed, apart from those whose votes may still arrive.
     public var heightsHeard: Int = 0
     public var lastUnheard: Height?
+    /// The latest sealed height with a vote or a seal of it.
+    public var lastHeard: Height?
     /// Failed rounds in which it was the proposer, whatever the cause.
     public var proposalsMissed: Int = 0
     public var lastProposalMissed: Height?
@@ -119,6 +121,7 @@ private struct ConductTally {
         }
         let hasVoted: Bool = signers.contains(validator) || entry?.voters.contains(validator) == true
         if hasVoted {
+            score.lastHeard = height
             // It has returned from an outage, which explains the turns that it missed.
             if isSilent { failures.blocks = 0 }
             (silence.blocks, silentTurns, announced) = (0, 0, 0)

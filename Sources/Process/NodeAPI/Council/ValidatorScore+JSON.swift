@@ -13,6 +13,7 @@ extension ValidatorScore: JSONDocument {
             "Heights at which no vote or announcement of it arrived, out of heightsHeard.")
         fields.required("heightsHeard", \.heightsHeard, .quantity)
         fields.nullable("lastUnheard", \.lastUnheard, .quantity)
+        fields.optional("lastHeard", \.lastHeard, .quantity)
         fields.required("proposalsMissed", \.proposalsMissed, .quantity, "Failed rounds in which it was the proposer.")
         fields.nullable("lastProposalMissed", \.lastProposalMissed, .quantity)
         fields.required("equivocations", \.equivocations, .quantity)

@@ -78,7 +78,7 @@ package struct CouncilConduct: JSONDocument {
                 accounts[node.name].flatMap {
                     node.status?.conduct(of: node.status?.address ?? node.address, scores: $0.map(\.score))
                 }
-            })
+            }, forkHeight: diagnosis.fork?.height)
         // A proof holds whoever reports it, unless a rollback has undone the fault.
         let all: [ValidatorConduct] = diagnosis.current.flatMap { accounts[$0.name] ?? [] }
         witnesses = merged.witnesses
