@@ -17,7 +17,9 @@ extension HeightExplanation {
         }
         lines += self.lines(of: proofs, after: rounds)
         for old in discarded.reversed().prefix(Self.erasShownMax) {
-            lines.append("A rollback has discarded what happened at this height in era \(old.era):")
+            lines.append(
+                old.kept.map { "A recovery has kept \($0.short), and discarded the other branch:" }
+                    ?? "A rollback has discarded what happened at this height in era \(old.era):")
             lines += (self.lines(of: old.rounds) + self.lines(of: old.proofs, after: old.rounds)).map { "  " + $0 }
         }
         if discarded.count > Self.erasShownMax {
@@ -69,7 +71,7 @@ extension HeightExplanation {
 
     private var conclusion: [String] {
         let reason: String = diagnosis?.reason.map { ": \($0)" } ?? ""
-        let stop: String? = network.stopSentence
+        let stop: String? = network.branches.map { "Two blocks were sealed at \($0.place)." } ?? network.stopSentence
         // The reason names the sides of a partition, none of which is more cut off than the others.
         let sides: [[String]] = diagnosis.flatMap { $0.isPartitioned && $0.sides.count > 1 ? $0.sides : nil } ?? []
         let unavailable: [String] =

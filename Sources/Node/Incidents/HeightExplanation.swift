@@ -20,11 +20,13 @@ public struct HeightExplanation: Sendable {
         case waiting
     }
 
-    /// The height in an era that a rollback has ended.
+    /// The height in an era that a rollback has ended, or on the branch that a recovery has not kept.
     public struct Discarded: Sendable {
         public let era: UInt64
         public let rounds: [RoundAccount]
         public let proofs: [ProofSummary]
+        /// The block of that era that is still in the chain, if a recovery has kept its branch.
+        public let kept: Hash32?
     }
 
     public let height: Height
@@ -50,14 +52,12 @@ public struct HeightExplanation: Sendable {
         committee = known?.members.map(views.name) ?? []
         diagnosis = known.map { StallDiagnosis(at: height, of: $0, views) }
         let all: [ProofSummary] = views.flatMap(\.proofs).filter { $0.height == height }.distinct
-        let old: [ProofSummary] = all.filter { $0.isDiscarded || network.hasDiscarded($0) }
-        proofs = all.filter { proof in !old.contains { $0.id == proof.id } }
-        discarded = old.map(\.era).distinct.sorted().map { era in
-            let votes: ReceivedVotes = .init(views, discarded: era)
-            return Discarded(
-                era: era, rounds: votes.committee.map { RoundAccount.all(at: height, of: $0, votes, views) } ?? [],
-                proofs: old.filter { $0.era == era })
+        let closed: [ProofSummary] = all.filter { $0.isDiscarded || network.hasDiscarded($0) }
+        let versions: [Discarded] = closed.map(\.era).distinct.sorted().map { era in
+            Discarded(height, era: era, proofs: closed.filter { $0.era == era }, views)
         }
+        proofs = all.filter { proof in !versions.flatMap(\.proofs).contains { $0.id == proof.id } }
+        discarded = versions.filter { $0.kept == nil || !$0.rounds.isEmpty }
         guard let known, ![.derived, .waiting, .untrusted].contains(ending) else { return }
         rounds = RoundAccount.all(at: height, of: known, received, views)
     }
@@ -72,13 +72,17 @@ public struct HeightExplanation: Sendable {
     /// The nodes to which a blob of the sealed block is unavailable.
     public var nodesLackingBlobs: [String] { views.lackingBlobs(of: certificates.map(\.block)) }
 
-    /// One for each sealed block.
-    var certificates: [HeightRecord.Certificate] { received.certificates }
+    /// One for each sealed block that no recovery has discarded.
+    var certificates: [HeightRecord.Certificate] {
+        let kept: Hash32? = discarded.lazy.compactMap(\.kept).first
+        return received.certificates.filter { $0.block == kept ?? $0.block }
+    }
 
     /// The present ones, whatever the height.
     package var findings: [HealthFinding] { HealthReport(network.checks).findings }
 
     public var ending: Ending {
+        if let fork = network.branches, fork.height <= height { return fork.height < height ? .untrusted : .forked }
         if let stop = network.stop?.report, stop.lastGoodHeight < height {
             return stop.lastGoodHeight + 1 < height ? .untrusted : stop.cause == .fork ? .forked : .invalid
         }
@@ -91,5 +95,17 @@ public struct HeightExplanation: Sendable {
 
     /// Whether the next block is on its usual way, so that the latest block has more to show.
     public var isUneventful: Bool { ending == .waiting || ending == .voting && rounds.count == 1 }
+}
 
+extension HeightExplanation.Discarded {
+    /// An era's proofs are closed whether or not its block has stayed, so only the hash shows what was discarded.
+    fileprivate init(_ height: Height, era: UInt64, proofs: [ProofSummary], _ views: [HeightView]) {
+        let votes: ReceivedVotes = .init(views, discarded: era)
+        let kept: Hash32? = views.compactMap(\.certificate?.block).first(where: votes.mentions)
+        let lost: ReceivedVotes = kept.map(votes.omitting) ?? votes
+        let rounds: [RoundAccount] = lost.committee.map { RoundAccount.all(at: height, of: $0, lost, views) } ?? []
+        self.init(
+            era: era, rounds: rounds.filter { kept == nil || !$0.sealed.isEmpty }, proofs: kept == nil ? proofs : [],
+            kept: kept)
+    }
 }

@@ -6,9 +6,9 @@ import Ranger
 struct ReceivedVotes: Sendable {
     let records: [(node: Address, record: HeightRecord)]
     /// A node may have signed what it never sent, so its own votes count only if no other node has a record.
-    let votes: [HeightRecord.Statement]
+    private(set) var votes: [HeightRecord.Statement]
     /// One for each sealed block, from a node outside the committee if possible.
-    let certificates: [HeightRecord.Certificate]
+    private(set) var certificates: [HeightRecord.Certificate]
 
     /// - Parameter era: A discarded era, or nil for the present chain.
     init(_ views: [HeightView], discarded era: UInt64? = nil) {
@@ -34,6 +34,18 @@ struct ReceivedVotes: Sendable {
     }
 
     var committee: (members: [Address], quorum: Int)? { records.first.map { ($0.record.committee, $0.record.quorum) } }
+
+    func mentions(_ block: Hash32) -> Bool {
+        certificates.contains { $0.block == block } || votes.contains { $0.block == block }
+    }
+
+    /// Without the votes and the seals for this block.
+    func omitting(_ block: Hash32) -> ReceivedVotes {
+        var rest: ReceivedVotes = self
+        rest.votes.removeAll { $0.block == block }
+        rest.certificates.removeAll { $0.block == block }
+        return rest
+    }
 
     /// The latest round that a node has entered.
     var latestRound: UInt64 { records.map(\.record.round).max() ?? 0 }

@@ -34,7 +34,7 @@ package struct IncidentReport {
 
                 """
         }
-        let discarded: [Markup] = explanation.discarded.map {
+        let discarded: [Markup] = explanation.discarded.filter { $0.kept == nil }.map {
             section(" in era \($0.era), which a rollback has discarded", $0.proofs, explanation.timing(inEra: $0.era))
         }
         let body: Markup = """
