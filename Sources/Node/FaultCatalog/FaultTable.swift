@@ -119,8 +119,10 @@ extension FaultRow {
     static let fork: FaultRow = .init(
         id: "B26", title: "Fork the chain", group: .forks, author: .liars,
         summary: "colluding validators sign two blocks in one round, and both are sealed", levels: [.fork],
-        duration: .round, requires: .nothing, proofs: [.init(.fork, "fork"), .init(.pair, "E1", "E2", "E3", "E6")],
-        signs: [], observers: .rangersFirst)
+        duration: .round, requires: .nothing,
+        // Colluders that vote on both sides of a partition also change rounds on each side independently (E4, E5).
+        proofs: [.init(.fork, "fork"), .init(.pair, "E1", "E2", "E3", "E4", "E5", "E6")], signs: [],
+        observers: .rangersFirst)
     static let wrongStorageWrite: FaultRow = .init(
         id: "B27", title: "Corrupt contract storage", group: .invalidBlocks, author: .proposer,
         summary: "a storage slot is set to a value that the contract did not write", levels: [.sealed, .proposal],

@@ -88,12 +88,26 @@ class Conflicts(ForkCase):
         self.assertEqual({entry["account"]: entry["values"] for entry in during["balances"]}, balances)
         # A colluder proposes block 2, so both sides seal it in the first round.
         self.assertEqual(during["signedBoth"], COLLUDERS)
+        self.send("cn1", SIDES[0], sender=DEV1, to=FRIEND)
+        self.assertEqual(self.network.json("explain")["height"], fork.height)
+        self.assertEqual(self.network.json("explain", fork.height + 1)["ending"], "untrusted")
+        during = self.both(1)
 
         for stop in self.heal():
             self.assertEqual((stop["cause"], int(stop["lastGoodHeight"], 16)), ("fork", fork.height - 1))
         self.assertEqual(self.both(1), during)
         self.assertNotIn("internal error", str(self.nodes["cn1"].answer("eth_sendTransaction", {"from": DEV0, "to": STRANGER})))
         self.assert_fails("partition cn1 / cn2 --colluders cn3", 1, "recover")
+
+    def test_the_fork_is_expected_also_if_an_honest_validator_has_the_first_turn(self):
+        self.start()
+        self.partition()
+        self.assertEqual(self.network.exit_code("faults", "--expect", "fork"), 1)
+        # It is cn2's turn, so the colluders commit on its side and ask for the next round on the other one.
+        self.double_spend()
+        self.heal()
+        wait_until("a proof about a round change", lambda: "E4" in [fault["rule"] for fault in self.network.json("faults")])
+        self.assertEqual([self.network.exit_code("faults", "--expect", name) for name in ("fork", "none")], [0, 1])
 
 
 class Refusals(ForkCase):
