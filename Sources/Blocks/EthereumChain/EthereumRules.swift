@@ -34,6 +34,8 @@ public struct EthereumRules: Hashable, Sendable {
     public private(set) var earlyForks: [EarlyFork]
     /// Forks that begin at a time, in ascending order of activation.
     public private(set) var phases: [Phase]
+    /// `phases` does not describe the blocks from the first of these on.
+    package var unknownHardforks: [UnknownHardfork] = []
     /// Where deposits to the beacon chain are made (EIP-6110).
     public var depositContract = ExecutionRequests.depositContract
     public var systemCalls = SystemCallRules()
@@ -67,10 +69,13 @@ public struct EthereumRules: Hashable, Sendable {
     ///
     /// A block from before the first phase is of the merge where it has no difficulty: that is taken on trust.
     public func phase(of header: EthereumHeader) -> Phase {
-        if let phase = phases.last(where: { $0.activation <= header.timestamp }) { return phase }
-        let early = earlyFork(at: header.number)
-        let isMerged = header.difficulty.isZero && header.number > 0
-        return Phase(activation: 0, fork: isMerged ? .paris : early, blobs: .none)
+        phase(at: header.number, time: header.timestamp, isMerged: header.difficulty.isZero && header.number > 0)
+    }
+
+    /// The latest rules that this version has for a block. `knownPhase` also says whether they are the block's own.
+    package func phase(at height: Height, time: UInt64, isMerged: Bool = false) -> Phase {
+        phases.last { $0.activation <= time }
+            ?? Phase(activation: 0, fork: isMerged ? .paris : earlyFork(at: height), blobs: .none)
     }
 
     /// The base fee of the child of `parent`, in wei per gas: none before London, and a fixed one in its first block

@@ -28,6 +28,7 @@ extension BlockSource {
         from value: JSONValue, at height: Height, of network: EthereumNetwork
     ) async throws(RemoteFailure) -> PreparedBlock {
         guard !value.isNull else { throw Self.absent(height) }
+        if let unknown = network.unknownRules(of: value, at: height) { throw RemoteFailure(unknown) }
         let ommers = try await ommers(value["uncles"]?.array?.count ?? 0, at: height)
         let block: EthereumBlock
         do throws(JSONMismatch) {
@@ -35,8 +36,10 @@ extension BlockSource {
         } catch {
             throw RemoteFailure(.malformed, "\(error)")
         }
-        let whole = value["mixHash"] == nil ? network.seals.map { block.filled(in: $0.format[height]) } : nil
-        let prepared = try Self.prepared(whole ?? block, at: height, of: network, named: block.hash)
+        let whole: EthereumBlock = .init(
+            header: network.completing(block.header, from: value), transactions: block.transactions, ommers: ommers,
+            withdrawals: block.withdrawals, hash: block.hash)
+        let prepared = try Self.prepared(whole, at: height, of: network, named: block.hash)
         try prepared.check(transactions: value["transactions"]?.array ?? [])
         return prepared
     }
@@ -56,13 +59,21 @@ extension BlockSource {
     }
 }
 
-extension EthereumBlock {
-    /// The block with what its network has in every header, and what some nodes leave out of their answers.
-    fileprivate func filled(in format: SealFormat) -> EthereumBlock {
-        var header = header
-        header.prevRandao = format.digest
-        return EthereumBlock(
-            header: header, transactions: transactions, ommers: ommers, withdrawals: withdrawals, hash: hash)
+extension EthereumNetwork {
+    /// Adds the mix hash that every header of the network has, if the node has left it out of `answer`.
+    fileprivate func completing(_ header: EthereumHeader, from answer: JSONValue) -> EthereumHeader {
+        guard answer["mixHash"] == nil, let seals else { return header }
+        var header: EthereumHeader = header
+        header.prevRandao = seals.format[header.number].digest
+        return header
+    }
+
+    fileprivate func unknownRules(of answer: JSONValue, at height: Height) -> UnknownRules? {
+        let field: String? = EthereumHeader.unknownField(in: answer) { header in
+            try seals?.read(completing(header, from: answer)).hash ?? header.hash
+        }
+        let time: UInt64 = answer["timestamp"]?.string.flatMap(UInt64.init(hexText:)) ?? 0
+        return UnknownRules(at: height, time: time, unknownField: field, among: rules.unknownHardforks)
     }
 }
 

@@ -90,8 +90,8 @@ final class BlockSource: Sendable {
         var blocks: [PreparedBlock] = []
         for (height, value) in zip(heights, values) {
             do throws(RemoteFailure) {
-                blocks.append(
-                    try Self.prepared(try Self.decoded(value, at: height), at: height, of: network, named: nil))
+                let block: EthereumBlock = try Self.decoded(value, at: height, under: network.rules)
+                blocks.append(try Self.prepared(block, at: height, of: network, named: nil))
             } catch {
                 return try Self.keeping(blocks, before: error)
             }
@@ -147,15 +147,16 @@ final class BlockSource: Sendable {
         return try request.value(of: await node.ask(request.raw), at: height)
     }
 
-    private static func decoded<Value: RLPDecodable>(
-        _ answer: JSONValue, at height: Height
-    ) throws(RemoteFailure) -> Value {
+    private static func decoded(
+        _ answer: JSONValue, at height: Height, under rules: EthereumRules
+    ) throws(RemoteFailure) -> EthereumBlock {
         guard !answer.isNull else { throw absent(height) }
         guard let encoding = answer.string.flatMap({ try? Bytes(hex: $0) }) else {
             throw RemoteFailure(.malformed, "block \(height) is \(answer.kind)")
         }
+        if let unknown = rules.unknownRules(ofBlock: RLPDecoder(encoding)) { throw RemoteFailure(unknown.reason) }
         do throws(RLPError) {
-            return try Value(rlp: encoding)
+            return try EthereumBlock(rlp: encoding)
         } catch {
             throw RemoteFailure(.malformed, "block \(height) cannot be decoded: \(error)")
         }

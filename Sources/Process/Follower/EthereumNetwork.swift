@@ -30,9 +30,9 @@ public struct EthereumNetwork: Sendable {
 // MARK: Other explanations of a mismatch
 
 extension EthereumNetwork {
-    /// The reason of the first caveat that may explain that `block` breaks `rule`.
+    /// What may explain that `block` breaks `rule`: unknown rules, or else the first caveat that covers it.
     func caveat(about block: EthereumBlock, breaking rule: String) -> String? {
-        caveats.first { $0.covers(block, breaking: rule) }?.reason
+        rules.unknownRules(of: block.header)?.description ?? caveats.first { $0.covers(block, breaking: rule) }?.reason
     }
 
     /// The rules to try before `block` is called wrong: other profiles, other forks, no reward from the start,
@@ -94,8 +94,11 @@ extension EthereumNetwork {
         }
     }
 
-    /// Set if the genesis block itself is not in the seal format that the genesis configures.
+    /// Set if the genesis block itself has unknown rules, or is not in the seal format that the genesis configures.
     public var genesisDoubt: Doubt? {
+        if let unknown = rules.unknownRules(of: genesis.header) {
+            return Doubt(at: 0, "an audit cannot check it", cause: unknown.description)
+        }
         guard let seals else { return nil }
         do throws(RLPError) {
             _ = try seals.read(genesis.header)

@@ -310,8 +310,8 @@ public actor Follower {
             unverifiable[ObjectIdentifier(source)] = Doubt(
                 at: audit.next, "an audit cannot check it", cause: failure.reason)
             // One node may be lying. An audit without an end keeps waiting, because a rollback may replace the block.
-            // Klaytn and Kaia have no rollbacks.
-            let ends: Bool = options.last != nil || audit is KaiaAudit
+            // Only Firetower's own networks have rollbacks.
+            let ends: Bool = options.last != nil || !(audit is CouncilAudit)
             if ends, doubtsAboutNext.count == sources.count { doubt = doubtsAboutNext.first }
         }
         // Another may answer at once.

@@ -1,4 +1,5 @@
 package import ChainClient
+import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
@@ -118,7 +119,7 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
     public var description: String { reason }
 
     /// Whether the node did answer, so that asking again in another way will not help.
-    var isUndecodable: Bool { kind == .malformed || kind == .unexpected }
+    var isUndecodable: Bool { [.malformed, .unexpected, .unverifiable].contains(kind) }
 }
 
 /// A call to another program, whose result the audit judges as it is, and so does not read by a declaration.
@@ -127,6 +128,8 @@ typealias RemoteCall = RawRequest
 extension RemoteFailure {
     /// geth's code for a response that is too large.
     private static let oversizeCode: Int64 = -32003
+
+    init(_ unknown: UnknownRules) { self.init(.unverifiable, unknown.description) }
 
     fileprivate init(_ error: ProviderError) {
         let kind: Kind =

@@ -21,11 +21,12 @@ public struct EthereumGenesis: Sendable {
     /// Reads a genesis for replaying a chain.
     ///
     /// - Parameter profile: Nil for the client that the file is written for.
-    /// - Throws: Also if it activates a fork by time that Firetower does not know.
+    /// - Throws: Also if the rules of block 0 are unknown.
     public init(file: String, as profile: ClientProfile? = nil) throws(ImportProblem) {
-        let document = try GenesisDocument(file: file)
-        let network = try document.network(as: profile).network
-        if let fork = try document.unknownFork() { throw .unknownFork(name: fork) }
+        let network = try GenesisDocument(file: file).network(as: profile).network
+        if let unknown = network.rules.unknownRules(of: network.genesis.header) {
+            throw .unsupportedGenesis(reason: "\(unknown)")
+        }
         self.init(rules: network.rules, seals: network.seals, block: network.genesis, accounts: network.accounts)
     }
 }

@@ -14,15 +14,8 @@ struct ForkKeys {
         ("byzantiumBlock", .byzantium), ("constantinopleBlock", .constantinople), ("petersburgBlock", .petersburg),
         ("istanbulBlock", .istanbul), ("berlinBlock", .berlin), ("londonBlock", .london),
     ]
-    /// The client ignores the keys of later forks.
-    var latest = Fork.osaka
-
-    /// Each is followed by "Time" in the configuration.
-    private static let byTime: [(name: String, fork: Fork, blobs: BlobSchedule)] = [
-        ("shanghai", .shanghai, .none), ("cancun", .cancun, .cancun), ("prague", .prague, .prague),
-        ("osaka", .osaka, .prague), ("bpo1", .osaka, .firstBlobFork), ("bpo2", .osaka, .secondBlobFork),
-        ("bpo3", .osaka, .secondBlobFork), ("bpo4", .osaka, .secondBlobFork), ("bpo5", .osaka, .secondBlobFork),
-    ]
+    /// The client ignores the keys of later forks. Nil if it has them all.
+    var latest: Fork?
 
     /// The keys that all clients have, for `GenesisKeys`.
     static let shared =
@@ -30,15 +23,14 @@ struct ForkKeys {
         chainId homesteadBlock daoForkBlock daoForkSupport eip150Block eip150Hash eip155Block eip158Block byzantiumBlock
         constantinopleBlock petersburgBlock istanbulBlock muirGlacierBlock berlinBlock londonBlock arrowGlacierBlock
         grayGlacierBlock mergeNetsplitBlock terminalTotalDifficulty terminalTotalDifficultyPassed depositContractAddress
-        blobSchedule ethash clique \(byTime.map { $0.name + "Time" }.joined(separator: " "))
+        blobSchedule ethash clique \(TimedHardfork.all.map { $0.name + "Time" }.joined(separator: " "))
 
         """
 
     /// The time at which the first fork by time activates, as the file has it.
     static func firstTime(in config: JSONReader) throws(JSONMismatch) -> UInt64? {
-        try byTime.map { fork throws(JSONMismatch) in try config.optional(fork.name + "Time", .uint64) }.compactMap(
-            \.self
-        ).min()
+        try TimedHardfork.all.map { fork throws(JSONMismatch) in try config.optional(fork.name + "Time", .uint64) }
+            .compactMap(\.self).min()
     }
 
     /// The chain without seals. A fork implies all earlier ones.
@@ -49,25 +41,26 @@ struct ForkKeys {
                 try config.required("chainId", .uint64)
             }
         var early: [EthereumRules.EarlyFork] = []
-        for (name, fork) in byHeight where fork <= latest {
+        for (name, fork) in byHeight where fork <= latest ?? fork {
             guard let height = try config.optional(name, .uint64) else { continue }
             // A fork at the height of the one before takes its place.
             early.removeAll { $0.activation >= height }
             early.append(EthereumRules.EarlyFork(activation: height, fork: fork))
         }
-        let phases = try phases(of: genesis)
+        let homestead: Height = early.first?.activation ?? .max
+        if homestead > 0 { early.insert(EthereumRules.EarlyFork(activation: 0, fork: .homestead), at: 0) }
+        var rules: EthereumRules = .init(chainID: chainID, earlyForks: early, activations: try activations(of: genesis))
+        rules.unknownHardforks += try GenesisKeys.unknownHardforks(in: config).map {
+            UnknownHardfork($0.name, from: .time(genesis.activation(at: $0.time)))
+        }
         var caveats: [RuleCaveat] = []
-        if case let homestead = early.first?.activation ?? .max, homestead > 0 {
-            early.insert(EthereumRules.EarlyFork(activation: 0, fork: .homestead), at: 0)
-            if homestead > 1, phases[0].activation > 0 {
-                let reason = "the chain begins under Frontier rules, which Firetower executes as Homestead"
-                caveats.append(RuleCaveat(.heights(1...homestead - 1), reason))
-            }
+        if homestead > 1, rules.phases[0].activation > 0 {
+            let reason = "the chain begins under Frontier rules, which Firetower executes as Homestead"
+            caveats.append(RuleCaveat(.heights(1...homestead - 1), reason))
         }
         if let height = config.value("daoForkBlock")?.word?.asUInt64, height > 0 {
             caveats.append(RuleCaveat(.heights(height...height), "Firetower does not apply the DAO fork"))
         }
-        var rules = EthereumRules(chainID: chainID, phases: phases, earlyForks: early)
         if let address = try config.optional("depositContractAddress", .hexAddress) { rules.depositContract = address }
         func starts(endingIn suffix: String, after start: UInt64) -> [UInt64] {
             let members = config.members.filter { $0.name.lowercased().hasSuffix(suffix) }
@@ -78,14 +71,17 @@ struct ForkKeys {
         return ChainConfiguration(rules: rules, caveats: caveats)
     }
 
-    private func phases(of genesis: GenesisFields) throws(JSONMismatch) -> [EthereumRules.Phase] {
+    private func activations(of genesis: GenesisFields) throws(JSONMismatch) -> [TimedHardfork.Activation] {
         let schedules = try genesis.config.object("blobSchedule")
-        var phases: [EthereumRules.Phase] = []
-        for (name, fork, known) in Self.byTime where fork <= latest {
+        var activations: [TimedHardfork.Activation] = []
+        for hardfork in TimedHardfork.all {
+            if let fork = hardfork.fork, let latest, fork > latest { continue }
+            let name: String = hardfork.name
             guard let time = try genesis.config.optional(name + "Time", .uint64) else { continue }
-            var blobs = known
+            var chosen: BlobSchedule?
             if let schedules, let schedule = try schedules.object(name) {
-                blobs = BlobSchedule(
+                let known: BlobSchedule = hardfork.blobs ?? .secondBlobFork
+                let blobs: BlobSchedule = .init(
                     target: try schedule.optional("target", .uint64) ?? known.target,
                     max: try schedule.optional("max", .uint64) ?? known.max,
                     baseFeeUpdateFraction: try schedule.optional("baseFeeUpdateFraction", .uint64)
@@ -95,12 +91,15 @@ struct ForkKeys {
                     throw schedules.invalid(
                         name, "expected a max from 1 to 1,000, a target up to max, and a baseFeeUpdateFraction above 0")
                 }
+                chosen = blobs
             }
-            let activation = time <= genesis.timestamp ? 0 : time
-            phases.removeAll { $0.activation >= activation }
-            phases.append(EthereumRules.Phase(activation: activation, fork: fork, blobs: blobs))
+            activations.append(TimedHardfork.Activation(hardfork, at: genesis.activation(at: time), blobs: chosen))
         }
-        // A chain that never comes so far has no block at this time.
-        return phases.isEmpty ? [EthereumRules.Phase(activation: .max, fork: .shanghai, blobs: .none)] : phases
+        return activations
     }
+}
+
+extension GenesisFields {
+    /// A hardfork that begins by the time of block 0 applies to every block.
+    fileprivate func activation(at time: UInt64) -> UInt64 { time <= timestamp ? 0 : time }
 }

@@ -120,20 +120,30 @@ public struct GenesisDocument: Sendable {
         }
     }
 
-    private func accounts(as client: ClientProfile.Client) throws(JSONMismatch) -> [GenesisAccount] {
-        try document.object("alloc")?.accounts(padsAddresses: client.rules.padsAddresses) ?? []
-    }
-
-    /// The first key that activates a fork by time which no supported client has.
-    func unknownFork() throws(ImportProblem) -> String? {
+    /// Gives a development chain the hardfork of block 0, if London is active there. As in anvil, a file that lists
+    /// only earlier hardforks, or none, leaves the default.
+    package func applyHardfork(to manifest: inout TestnetManifest) throws(ImportProblem) {
+        let start: GenesisStart
         do throws(JSONMismatch) {
-            let config = try GenesisFields(document).config
-            return try GenesisKeys.unknown(in: config).map(\.name).first {
-                $0.lowercased().hasSuffix("time") && config.has($0)
-            }
+            start = try GenesisStart(GenesisFields(document, defaultChainID: manifest.chainID))
         } catch {
             throw source.problem(error)
         }
+        do throws(UnknownRules) {
+            let phase: EthereumRules.Phase = try start.phase()
+            guard start.hasLondon else { return }
+            manifest.hardfork = try phase.hardfork()
+            // A fork takes its blob schedule from the origin.
+            if manifest.fork == nil, manifest.blobSchedule == nil, phase.blobs != BlobSchedule(manifest.hardfork) {
+                manifest.blobSchedule = phase.blobs
+            }
+        } catch {
+            throw .unsupportedGenesis(reason: "\(error): to run it under other rules, choose them with --hardfork")
+        }
+    }
+
+    private func accounts(as client: ClientProfile.Client) throws(JSONMismatch) -> [GenesisAccount] {
+        try document.object("alloc")?.accounts(padsAddresses: client.rules.padsAddresses) ?? []
     }
 
     /// The client that a configuration is written for.

@@ -31,7 +31,7 @@ struct GenesisKeys {
     }
 
     /// The keys that no supported client has: they may belong to a newer or a modified one.
-    static func unknown(in config: JSONReader) throws(JSONMismatch) -> [(fields: JSONReader, name: String)] {
+    private static func unknown(in config: JSONReader) throws(JSONMismatch) -> [(fields: JSONReader, name: String)] {
         var sections = protocols.compactMap(config.section) + (try config.list("transitions") ?? [])
         for name in protocols { sections += try config.section("transitions")?.list(name) ?? [] }
         var places = [(config, known.config)] + sections.map { ($0, known.consensus) }
@@ -43,14 +43,27 @@ struct GenesisKeys {
         }
     }
 
-    /// One caveat for each of those keys. It begins where a key such as `fooBlock` or `fooTime`, or its transition, says.
+    /// The hardforks that such keys at the top of `config` activate by time, as `fooTime` does.
+    static func unknownHardforks(in config: JSONReader) throws(JSONMismatch) -> [(name: String, time: UInt64)] {
+        try unknown(in: config).compactMap { _, name in
+            hardforkTime(name, in: config).map { (String(name.dropLast(timeSuffix.count)), $0) }
+        }
+    }
+
+    private static let timeSuffix: String = "time"
+
+    private static func hardforkTime(_ name: String, in config: JSONReader) -> UInt64? {
+        name.lowercased().hasSuffix(timeSuffix) ? config.value(name)?.word?.asUInt64 : nil
+    }
+
+    /// One caveat for each other unknown key. It begins where a key such as `fooBlock`, or its transition, says.
     static func caveats(in config: JSONReader) throws(JSONMismatch) -> [RuleCaveat] {
-        try unknown(in: config).map { fields, name in
+        try unknown(in: config).filter { hardforkTime($0.name, in: config) == nil }.map { fields, name in
             let (lowercased, value) = (name.lowercased(), fields.value(name)?.word?.asUInt64)
             var scope = RuleCaveat.Scope.everything
             if let value, lowercased.hasSuffix("block") {
                 scope = .heights(value...Height.max)
-            } else if let value, lowercased.hasSuffix("time") {
+            } else if let value, lowercased.hasSuffix(timeSuffix) {
                 scope = .fromTime(value)
             } else if let start = fields.value("block")?.word?.asUInt64, !config.has("shanghaiTime") {
                 scope = .heights(start...Height.max)

@@ -22,7 +22,7 @@ struct ImportCommand: CheckCommand {
             and can be gzipped. They can be given in any order and can overlap. Every block is executed, starting at \
             the genesis or at the state given with --state, and must produce the roots in its header. Seals are not \
             verified, so --trust-seals is required. Hard forks from Homestead to Osaka are supported. The whole chain \
-            is kept in memory. Exits with 1 if a block is invalid, and with 2 if the files could not be checked.
+            is kept in memory. Exits with 1 if a block is invalid, and with 2 if any block could not be checked.
             """)
 
     @Flag(help: "Trust seals, proof of work and the beacon chain's decisions without verifying them.")
@@ -68,9 +68,12 @@ struct ImportCommand: CheckCommand {
         let log = Logger(label: "import")
         let signals = StopSignals()
         let server: RPCServer
+        let isComplete: Bool
         do {
             try requireDigests()
-            let imported = try replay(log)
+            let replayed: (chain: ImportedChain, isComplete: Bool) = try replay(log)
+            let imported: ImportedChain = replayed.chain
+            isComplete = replayed.isComplete
             let endpoint = try Endpoint(parsing: rpc)
             var configuration = RPCConfiguration(
                 port: endpoint.port, clientVersion: "Firetower/\(Release.version)/import",
@@ -89,19 +92,23 @@ struct ImportCommand: CheckCommand {
         let signal = await signals.first()
         log.info("stopping: \(signal)")
         await server.stop()
-        return .yes
+        return isComplete ? .yes : .unknown
     }
 
-    private func replay(_ log: Logger) throws(ImportProblem) -> ImportedChain {
+    private func replay(_ log: Logger) throws(ImportProblem) -> (chain: ImportedChain, isComplete: Bool) {
         let clock = ContinuousClock()
         let start = clock.now
         let genesisBlock = try EthereumGenesis(file: genesis, as: client.profile)
         let accounts = try state.map { file throws(ImportProblem) in try StateDump.accounts(in: file) }
-        let files = try chain.map { file throws(ImportProblem) in try ChainFile(file) }
+        let files = try chain.map { file throws(ImportProblem) in try ChainFile(file, under: genesisBlock.rules) }
         let imported = try ImportedChain(genesisBlock, files, state: accounts)
         let time = (clock.now - start).formattedTime
         log.info("replayed blocks \(imported.firstState + 1) to \(imported.headHeight) in \(time)")
-        return imported
+        guard let (height, reason) = files.compactMap(\.firstUnknown).min(by: { $0.height < $1.height }) else {
+            return (imported, true)
+        }
+        log.warning("block \(height) and later blocks were not imported: \(reason)")
+        return (imported, false)
     }
 }
 

@@ -317,12 +317,25 @@ class Providers(WithForks):
     def test_a_block_with_unsupported_rules_needs_a_chosen_hardfork(self):
         early = {"eth_chainId": "0x1", "header": {"timestamp": hex(1_500_000_000)}}
         for changes, reason in [
-                (early, "before Istanbul"), ({"header": {"slotNumber": "0x1"}}, "past Osaka"),
+                (early, "unsupported hardfork homestead"), ({"header": {"slotNumber": "0x1"}}, "unsupported hardfork amsterdam"),
+                ({"header": {"tideRoot": word(7), "gasUsed": "0x1"}}, "tideRoot"),
                 ({"anvil_nodeInfo": {"hardFork": "Byzantium"}}, "unsupported hardfork byzantium")]:
             done = run("anvil", *ONE_NODE, "-f", provider(self.addCleanup, **changes).url, check=False)
             self.assertEqual((done.returncode, reason in done.stderr, "--hardfork" in done.stderr), (1, True, True), done.stderr)
             self.assertEqual(self.fork("--hardfork", "cancun", **changes)("anvil_nodeInfo")["hardFork"], "Cancun")
         self.assertEqual(self.fork(anvil_nodeInfo={"hardFork": "GrayGlacier"})("anvil_nodeInfo")["hardFork"], "London")
+
+    def test_a_field_that_the_hash_does_not_cover_is_no_hardfork(self):
+        self.assertEqual(self.fork(header={"tideRoot": word(7)})("anvil_nodeInfo")["hardFork"], "Osaka")
+
+    def test_the_schedule_of_a_public_chain_ends_with_its_last_osaka_block(self):
+        amsterdam, sepolia = 1_791_294_816, {"methods": BASIC, "eth_chainId": hex(11_155_111), "web3_clientVersion": "Geth"}
+        self.assertEqual(self.fork(header={"timestamp": hex(amsterdam - 12)}, **sepolia)("anvil_nodeInfo")["hardFork"], "Osaka")
+        later = {"timestamp": hex(amsterdam)}
+        done = run("anvil", *ONE_NODE, "--no-storage-caching", "-f", provider(self.addCleanup, header=later, **sepolia).url, check=False)
+        self.assertEqual((done.returncode, "amsterdam" in done.stderr), (1, True), done.stderr)
+        # A development node with that chain's id keeps its own hardfork.
+        self.assertEqual(self.fork(header=later, eth_chainId=sepolia["eth_chainId"])("anvil_nodeInfo")["hardFork"], "Osaka")
 
     def test_zksync_is_refused_whatever_the_forks_own_id(self):
         for chain in (300, 324):

@@ -13,7 +13,7 @@ from support.bytecode import returning
 from support.client import DEADLINE, block, mined, word
 from support.constants import CONTRACT, DEV0, DEV1, GWEI, STRANGER
 from support.paths import temporary_folder
-from support.program import program_path
+from support.program import program_path, run
 
 WORDS = "test " * 11 + "junk"
 
@@ -108,6 +108,21 @@ class Start(unittest.TestCase):
             rpc = self.start("--init", file, *options)
             found = [rpc("eth_chainId"), rpc.head("number"), rpc("eth_getBalance", STRANGER)]
             self.assertEqual(found, [hex(chain), height, hex(2**110)])
+
+    def test_a_genesis_file_sets_the_hardfork_of_its_first_block(self):
+        file = temporary_folder(self.addCleanup) / "genesis.json"
+
+        def init(**config):
+            file.write_text(json.dumps({"config": {"londonBlock": 0} | config, "timestamp": "0x10", "alloc": {}}), encoding="utf-8")
+            return "--init", file
+
+        for config, options, hardfork in [
+                ({"shanghaiTime": 16, "cancunTime": 17, "atlantisTime": 17}, [], "Shanghai"), ({"terminalTotalDifficulty": 0}, [], "Paris"),
+                ({"berlinBlock": 0, "londonBlock": 1}, [], "Osaka"), ({"atlantisTime": 16}, ["--hardfork", "cancun"], "Cancun")]:
+            self.assertEqual(self.start(*init(**config), *options)("anvil_nodeInfo")["hardFork"], hardfork, config)
+        self.assertEqual(self.start(*init(bpo1Time=0))("eth_config")["current"]["blobSchedule"]["max"], 15)
+        done = run("anvil", *ONE_NODE, *init(atlantisTime=16), check=False)
+        self.assertEqual((done.returncode, "atlantis" in done.stderr), (1, True), done.stderr)
 
     def test_a_genesis_file_of_besu_sets_the_fee_and_the_code_size_and_cannot_replace_the_council(self):
         file, council = temporary_folder(self.addCleanup) / "genesis.json", f"0x{0x400:040x}"

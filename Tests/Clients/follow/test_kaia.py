@@ -286,6 +286,7 @@ class GeneratedTests(AuditCase):
         for config, fields in [
             ({}, {"vrank": "0x01"}), ({}, {"future": "0x01"}), ({}, {"baseFeePerGas": "0x2"}),
             ({}, {"transactions": [{"typeInt": 0x7805}]}), ({"permissionlessCompatibleBlock": 2}, {}),
+            ({"atlantisCompatibleBlock": 2}, {}),
         ]:
             node = Node.new(**config)
             node.add()

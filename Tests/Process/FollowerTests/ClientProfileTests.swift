@@ -74,10 +74,11 @@ struct ClientProfileTests {
     @Test func `a key that no client has is a caveat from where it may apply`() throws {
         let found = try network(
             """
-            'berlinBlock': 0, 'qbft': {'turbo': true, '_comment': ''}, 'atlantisBlock': 7, 'amsterdamTime': 9, \
+            'berlinBlock': 0, 'qbft': {'turbo': true, '_comment': ''}, 'atlantisBlock': 7, 'atlantisTime': 9, \
             'txnSizeLimit': 64, 'evmStackSize': 2048
             """)
-        #expect(found.caveats.map(\.scope) == [.fromTime(9), .heights(7...Height.max), .everything, .everything])
+        #expect(found.caveats.map(\.scope) == [.heights(7...Height.max), .everything, .everything])
+        #expect(found.rules.unknownHardforks == [UnknownHardfork("atlantis", from: .time(9))])
         #expect(try network("'berlinBlock': 0, 'qbft': {}, 'evmStackSize': 1024").caveats.isEmpty)
     }
 

@@ -45,7 +45,7 @@ struct KaiaPublicBlockTests {
             let watch = KaiaWatch(genesis, after: parent ?? header, council: council, parameters: parameters)
             #expect(watch.sealFlaw(of: header) == nil, "\(name)")
             #expect(parent == nil || watch.ruleFlaw(of: header) == nil, "\(name)")
-            #expect(json["block"].flatMap(KaiaHeader.caveat) == nil, "\(name)")
+            #expect(json["block"].flatMap(KaiaHeader.unknownField) == nil, "\(name)")
         }
     }
 

@@ -59,8 +59,9 @@ struct Recording: Sendable {
 
     /// The recordings have no balances. These come from `import` of the same chain, whose state roots they match.
     func state() throws -> LocalRPC {
-        let file = try ChainFile(try Self.path("networks/\(name)/chain.rlp.gz"))
-        let imported = try ImportedChain(try EthereumGenesis(file: genesis), [file], state: nil)
+        let start: EthereumGenesis = try .init(file: genesis)
+        let file = try ChainFile(try Self.path("networks/\(name)/chain.rlp.gz"), under: start.rules)
+        let imported = try ImportedChain(start, [file], state: nil)
         return LocalRPC(
             RPCConfiguration(port: 0, clientVersion: "test", profile: ChainProfile(imported.rules)), chain: imported,
             node: ImportedNode(imported))

@@ -20,7 +20,8 @@ struct ImportFileTests {
         folder = try TemporaryFolder()
         let fixtures = try #require(Fixtures.folder).appending(path: "rpc/all-forks-2026-07")
         genesis = try EthereumGenesis(file: fixtures.appending(path: "genesis.json").path)
-        blocks = [genesis.block] + (try ChainFile(fixtures.appending(path: "chain.rlp").path)).blocks
+        blocks =
+            [genesis.block] + (try ChainFile(fixtures.appending(path: "chain.rlp").path, under: genesis.rules)).blocks
     }
 
     private func path(_ content: Data) throws -> String {
@@ -33,7 +34,8 @@ struct ImportFileTests {
 
     /// The number of blocks behind the genesis that these files give.
     private func height(_ files: Data...) throws -> Int {
-        try ChainFile.chain(from: genesis.block, files.map { try ChainFile(try path($0)) }).count - 1
+        try ChainFile.chain(from: genesis.block, files.map { try ChainFile(try path($0), under: genesis.rules) }).count
+            - 1
     }
 
     /// By the program that people have.
@@ -77,7 +79,8 @@ struct ImportFileTests {
     @Test func `a file that is no chain is refused with the place`() throws {
         func problem(_ files: Data...) throws -> String {
             do {
-                _ = try ChainFile.chain(from: genesis.block, files.map { try ChainFile(try path($0)) })
+                _ = try ChainFile.chain(
+                    from: genesis.block, files.map { try ChainFile(try path($0), under: genesis.rules) })
                 return "none"
             } catch let problem as ImportProblem {
                 return "\(problem)"

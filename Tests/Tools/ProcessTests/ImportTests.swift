@@ -58,14 +58,16 @@ struct ImportTests {
     }
 
     /// Imports the chain and waits until its last block is served.
-    private static func serve(_ arguments: String...) async throws -> (NodeProgram.Job, RPCClient) {
+    private static func serve(_ arguments: String..., genesis file: String? = nil, head: Height = 54) async throws -> (
+        NodeProgram.Job, RPCClient
+    ) {
         let port = try FreePorts.base(nodes: 2)
         let job = try NodeProgram.Job(
-            ["import", "--trust-seals", try path(chain), "--genesis", try path(genesis)] + arguments
+            ["import", "--trust-seals", try path(chain), "--genesis", try file ?? path(genesis)] + arguments
                 + ["--listen", "127.0.0.1:\(port)"])
         let client = RPCClient(Endpoint(host: "127.0.0.1", port: port))
         try await until("the chain is served", within: NodeProgram.runDeadline) {
-            (try? await client.call("eth_blockNumber"))?.string == "0x36"
+            (try? await client.call("eth_blockNumber"))?.string == head.quantity
         }
         return (job, client)
     }
@@ -116,15 +118,26 @@ struct ImportTests {
         #expect(try await job.end(within: NodeProgram.runDeadline).succeeded)
     }
 
-    @Test func `a genesis with a fork from the future is refused by its name`() async throws {
+    @Test func `the blocks before an unknown hardfork are served, and the verdict is unknown`() async throws {
+        let folder: TemporaryFolder = try .init()
+        defer { withExtendedLifetime(folder) {} }
+        let text: String = String(decoding: try Fixtures.data(Self.genesis), as: UTF8.self)
+        let file: String = try folder.write(text.replacing("bpo2Time", with: "atlantisTime"), to: "genesis.json")
+        let (job, client) = try await Self.serve(genesis: file, head: 53)
+        client.close()
+        job.process.terminate()
+        #expect(try await job.end(within: NodeProgram.runDeadline).status == 2)
+    }
+
+    @Test func `a genesis that begins under an unknown hardfork is refused by its name`() async throws {
         let folder = try TemporaryFolder()
         // It goes with its last use, and a program must read what is in it.
         defer { withExtendedLifetime(folder) {} }
         let file = try folder.file("genesis.json")
         let text = String(decoding: try Fixtures.data(Self.genesis), as: UTF8.self)
-        try Data(text.replacing("\"bpo2Time\"", with: "\"amsterdamTime\"").utf8).write(to: file)
+        try Data(text.replacing("\"bpo2Time\"", with: "\"atlantisTime\": 0, \"bpo2Time\"").utf8).write(to: file)
         let run = try await NodeProgram.run(
             "import", "--trust-seals", try Self.path(Self.chain), "--genesis", file.path(percentEncoded: false))
-        #expect(!run.succeeded && run.errors.contains("amsterdamTime"), "\(run)")
+        #expect(!run.succeeded && run.errors.contains("atlantis"), "\(run)")
     }
 }

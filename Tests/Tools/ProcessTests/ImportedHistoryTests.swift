@@ -19,8 +19,8 @@ struct ImportedHistoryTests {
             return folder.appending(path: "rpc/all-forks-2026-07/\(name)").path(percentEncoded: false)
         }
         let accounts = try state.map { try StateDump.accounts(in: path($0)) }
-        let chain = try ImportedChain(
-            EthereumGenesis(file: path("genesis.json")), [ChainFile(path("chain.rlp"))], state: accounts)
+        let genesis: EthereumGenesis = try .init(file: path("genesis.json"))
+        let chain = try ImportedChain(genesis, [ChainFile(path("chain.rlp"), under: genesis.rules)], state: accounts)
         return Explorer(chain, node: ImportedNode(chain), profile: ChainProfile(chain.rules))
     }
 

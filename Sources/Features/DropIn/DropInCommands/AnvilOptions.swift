@@ -198,14 +198,14 @@ struct AnvilOptions: ParsableArguments {
         var plan: AnvilPlan = AnvilPlan()
         let tool: EmulatedTool = EmulatedTool(rawValue: like.lowercased()) ?? .anvil
         plan.manifest.emulate(tool)
-        if let genesisFile {
-            (plan.height, plan.coinbase) = try GenesisDocument(file: genesisFile).apply(to: &plan.manifest)
-        }
+        let file: GenesisDocument? = try genesisFile.map(GenesisDocument.init(file:))
+        if let file { (plan.height, plan.coinbase) = try file.apply(to: &plan.manifest) }
         plan.height = number ?? plan.height
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
         if tool == .anvil { plan.manifest.earliestBlock = plan.height ?? 0 }
         try applyChainOptions(to: &plan.manifest)
+        if !plan.manifest.isChosen(\.hardfork) { try file?.applyHardfork(to: &plan.manifest) }
         applyNodeOptions(to: &plan.manifest)
         return plan
     }

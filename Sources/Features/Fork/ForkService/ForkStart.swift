@@ -37,7 +37,8 @@ extension TestnetManifest {
             throw OriginUnavailable(problem)
         }
         if let problem = block.unsupportedRules, !isChosen(\.hardfork) {
-            throw OriginUnavailable("\(problem): to run it under other rules, choose them with --hardfork")
+            throw OriginUnavailable(
+                "at block \(block.pin.number), \(problem): to run it under other rules, choose them with --hardfork")
         }
         let kind: Origin.Kind = try originKind(of: block, in: fetcher.cache)
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
@@ -104,6 +105,9 @@ extension TestnetManifest {
         if chainID == block.chainID {
             warnings.append(
                 "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
+        }
+        if let later = block.nextUnsupportedRules, !isChosen(\.hardfork) {
+            warnings.append("after block \(block.pin.number), \(later), but the fork keeps the rules of that block")
         }
         if let asked = self.timestamp, asked < block.timestamp {
             warnings.append(

@@ -1,21 +1,13 @@
 import Chain
+import EVM
+import EthJSON
+import EthereumChain
 import JSON
 import Primitives
 
 // What is known of the origin's own rules. A fork always runs Ethereum's.
 extension PinnedBlock {
-    /// The Unix times at which Shanghai, Cancun, Prague and Osaka began on mainnet, Sepolia, Holesky and Hoodi.
-    private static let schedules: [UInt64: [UInt64]] = [
-        1: [1_681_338_455, 1_710_338_135, 1_746_612_311, 1_764_798_551],
-        11_155_111: [1_677_557_088, 1_706_655_072, 1_741_159_776, 1_760_427_360],
-        17_000: [1_696_000_704, 1_707_305_664, 1_740_434_112, 1_759_308_480],
-        560_048: [0, 0, 1_742_999_832, 1_761_677_592],
-    ]
-    /// The heights at which Istanbul, Berlin, London and Paris began. The younger chains had them all from the start.
-    private static let earlyHeights: [UInt64: [Height]] = [
-        1: [9_069_000, 12_244_000, 12_965_000, 15_537_394], 11_155_111: [0, 0, 0, 1_450_409],
-    ]
-    static let slotSeconds: UInt64 = 12
+    private static let slotSeconds: UInt64 = 12
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
     /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
     private static let optimismChains: Set<UInt64> = [
@@ -24,25 +16,43 @@ extension PinnedBlock {
     /// L1Block, which every OP Stack chain has.
     static let optimismContract: Address = Address([0x42] + Bytes(repeating: 0, count: 18) + [0x15])
 
-    /// How many of our hardforks have begun by the next block. Nil if the chain's schedule is not known.
-    private var hardforksBegun: Int? {
-        guard let byTime = Self.schedules[chainID]?.count(where: { $0 <= timestamp + Self.slotSeconds }) else {
-            return nil
-        }
-        let heights: [Height] = Self.earlyHeights[chainID] ?? [0, 0, 0, 0]
-        return byTime > 0 ? heights.count + byTime : heights.count { $0 <= pin.number + 1 }
-    }
+    private var schedule: EthereumRules? { EthereumRules(publicChain: chainID) }
+
+    /// The latest rules that this version has for the origin's next block. Nil if the chain's schedule is not known.
+    var nextPhase: EthereumRules.Phase? { schedule?.phase(at: pin.number + 1, time: timestamp + Self.slotSeconds) }
 
     /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
-    var hardfork: Hardfork? { hardforksBegun.map { Hardfork.allCases[max($0, 1) - 1] } }
+    var hardfork: Hardfork? {
+        nextPhase.map { phase in Fork.allCases.filter { $0 <= phase.fork }.compactMap(Hardfork.init).last ?? .istanbul }
+    }
 
-    /// Why a fork cannot run the rules of the origin's next block. Nil if nothing is known against that.
-    var unsupportedRules: String? {
-        if let name = development.unsupportedHardfork { return "the origin runs the unsupported hardfork \(name)" }
-        if hardforksBegun == 0 { return "block \(pin.number) is before Istanbul, the earliest supported hardfork" }
-        // EIP-7928 and EIP-7843
-        guard ["blockAccessListHash", "slotNumber"].contains(where: { fields[$0]?.isNull == false }) else { return nil }
-        return "block \(pin.number) is past Osaka, the latest supported hardfork"
+    /// Why a fork cannot continue this block under the origin's rules. Nil if nothing is known against that.
+    var unsupportedRules: UnknownRules? {
+        if let name = development.unsupportedHardfork { return .hardfork(name) }
+        // A header shows its hardfork on every chain.
+        let shown: TimedHardfork? = TimedHardfork.all.last { $0.headerFields.contains { fields[$0]?.isNull == false } }
+        if let shown, Hardfork(rawValue: shown.name) == nil { return .hardfork(shown.name) }
+        // Other chains have fields of their own. A later hardfork of Ethereum would also have all of Prague's.
+        let mayBeLater: Bool = schedule != nil || fields["requestsHash"]?.word != nil
+        let field: String? = mayBeLater ? EthereumHeader.unknownField(in: fields) : nil
+        // A development node keeps its hardfork when its clock passes a later one of the chain whose id it has.
+        let keepsRules: Bool = isDevelopmentNode && nextPhase?.fork ?? .osaka >= .istanbul
+        guard schedule != nil, !keepsRules else { return field.map(UnknownRules.headerField) }
+        return unsupportedRules(at: timestamp, unknownField: field)
+    }
+
+    /// Set if this is the last block before a hardfork that a fork cannot run.
+    var nextUnsupportedRules: UnknownRules? {
+        isDevelopmentNode ? nil : unsupportedRules(at: timestamp + Self.slotSeconds, unknownField: nil)
+    }
+
+    private func unsupportedRules(at time: UInt64, unknownField: String?) -> UnknownRules? {
+        do throws(UnknownRules) {
+            _ = try schedule?.knownPhase(at: pin.number + 1, time: time, unknownField: unknownField).hardfork()
+            return nil
+        } catch {
+            return error
+        }
     }
 
     /// Sentences about what differs from the origin.

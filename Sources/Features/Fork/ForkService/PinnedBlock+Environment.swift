@@ -1,16 +1,12 @@
 import Chain
 import Configuration
+import EthereumChain
 import JSON
 import Primitives
 import ToolProfiles
 
 // What a fork takes from the pinned block besides the fields of its own headers.
 extension PinnedBlock {
-    /// The Unix times of the two blob-parameter forks (EIP-7892) on mainnet, Sepolia, Holesky and Hoodi.
-    private static let blobForks: [UInt64: [UInt64]] = [
-        1: [1_765_290_071, 1_767_747_671], 11_155_111: [1_761_017_184, 1_761_607_008],
-        17_000: [1_759_800_000, 1_760_389_824], 560_048: [1_762_365_720, 1_762_955_544],
-    ]
     private static let zkSyncChains: Set<UInt64> = [324, 300]
 
     /// Why the contracts of this chain cannot run. Nil if they can.
@@ -33,9 +29,9 @@ extension PinnedBlock {
         let guessed: Hardfork = fields["requestsHash"]?.word == nil ? .cancun : .prague
         let rules: Hardfork = hardfork ?? development.hardfork ?? guessed
         guard let excess = fields["excessBlobGas"]?.word?.asUInt64 else { return nil }
-        let schedules: [BlobSchedule] = [BlobSchedule(max(rules, .cancun)), .firstBlobFork, .secondBlobFork]
-        let begun: Int = Self.blobForks[chainID]?.count { $0 <= timestamp + Self.slotSeconds } ?? 0
-        let blobs: BlobRules = .init(schedule: development.blobSchedule ?? schedules[begun], under: rules)
+        let scheduled: BlobSchedule? = rules >= .cancun ? nextPhase?.blobs : nil
+        let blobs: BlobRules = .init(
+            schedule: development.blobSchedule ?? scheduled ?? BlobSchedule(max(rules, .cancun)), under: rules)
         let used: Gas = fields["blobGasUsed"]?.word?.asUInt64 ?? 0
         // Rollups keep the excess at zero, and may count something else in blobGasUsed.
         guard excess > 0 || (used.isMultiple(of: GasSchedule.blob) && used <= blobs.gasMax) else { return nil }

@@ -1,3 +1,4 @@
+import EthereumChain
 import NodeAPI
 import Primitives
 import Storage
@@ -16,7 +17,8 @@ extension Follower {
             audit.trust(advised)
         }
         // A node that has pruned the block's state cannot help, but another one may.
-        let isLastNode: Bool = block.caveat == nil && audit.doubtAboutEncoding == nil && haveOthersFailed(than: source)
+        let isKnown: Bool = watch.genesis.unknownRules(at: watch.next, unknownField: block.unknownField) == nil
+        let isLastNode: Bool = isKnown && haveOthersFailed(than: source)
         if isLastNode, advised == nil { try await assumeCommittee(of: block.header, audit, source) }
         for flaw in audit.watch.flaws(of: block) {
             if isLastNode, audit.watch.dependsOnState(flaw, of: block.header) { continue }

@@ -1,5 +1,6 @@
 import Chain
 import EVM
+import EthereumChain
 import Primitives
 import Seals
 import Storage
@@ -39,7 +40,7 @@ final class KaiaAudit: ChainAudit {
     var next: Height { watch.next }
     var firstState: Height? { nil }
     var depth: Height { 0 }
-    var doubtAboutEncoding: String? { network.genesis.caveat(at: next) }
+    var doubtAboutEncoding: String? { network.genesis.unknownRules(at: next)?.description }
 
     var trusted: [String] {
         var items: [String] = watch.council.contested.sorted().map {
@@ -70,9 +71,7 @@ final class KaiaAudit: ChainAudit {
         guard let block = prepared.kaia else { preconditionFailure("a block of another network") }
         let header: KaiaHeader = block.header
         guard header.parentHash == watch.parent.hash else { throw .flawed(.detached) }
-        guard !network.genesis.isActive("permissionless", at: next) else {
-            throw .beyond("the genesis activates the Permissionless hardfork, which this version does not support")
-        }
+        if let unknown = network.genesis.unknownRules(at: next) { throw .beyond(unknown.description) }
         if !concedes, let flaw = watch.flaws(of: block).first { throw .flawed(flaw) }
         let members: [Address] = watch.council.members.sorted()
         do throws(StorageError) {

@@ -35,8 +35,8 @@ struct KaiaBlock: Sendable {
 
     let header: KaiaHeader
     let content: Result<Content, BlockFlaw>?
-    /// Set if the block may follow unknown rules.
-    let caveat: String?
+    /// A field that may belong to a later hardfork.
+    let unknownField: String?
 
     /// The fields that a receipt copies from its transaction.
     private static let repeatedFields: [String] =
@@ -181,5 +181,5 @@ struct KaiaBlock: Sendable {
 
 extension KaiaBlock {
     /// A block whose content was not fetched.
-    init(_ header: KaiaHeader) { self.init(header: header, content: nil, caveat: nil) }
+    init(_ header: KaiaHeader) { self.init(header: header, content: nil, unknownField: nil) }
 }

@@ -1,3 +1,4 @@
+import EthereumChain
 package import Primitives
 
 /// Evidence that validators of a Klaytn or Kaia network sealed an invalid header, or two branches with the same parent.
@@ -64,7 +65,7 @@ package struct KaiaBundle: Sendable {
         )
         if accused.count == 1 {
             guard let flaw = watch.ruleFlaw(of: header) else { throw .validHeader }
-            if let cause = flaw.doubt ?? genesis.caveat(at: header.number) {
+            if let cause = flaw.doubt ?? genesis.unknownRules(at: header.number)?.description {
                 throw .doubtful(Doubt(at: header.number, flaw.reason, cause: cause))
             }
             (rule, reason) = (flaw.rule, flaw.reason)

@@ -1,4 +1,6 @@
 import Crypto
+import EthJSON
+import EthereumChain
 import JSON
 import Primitives
 
@@ -98,25 +100,18 @@ extension KaiaHeader {
         "round", "sighash",
     ])
 
-    /// Set if a node's block has a field that may belong to a later hardfork.
-    static func caveat(about json: JSONValue) -> String? {
-        json.object?.members.first { !knownKeys.contains($0.name.lowercased()) && !$0.value.isNull }.map {
-            "the header has the field \(String($0.name.prefix(JSONValue.echoedTextMax)).escapingControls()), "
-                + "which this version does not know"
-        }
-    }
+    /// A field of a node's block that may belong to a later hardfork.
+    static func unknownField(in json: JSONValue) -> String? { json.firstField(outside: knownKeys) }
 
     /// Reads an answer to `klay_getBlockByNumber`, and checks it against the hash in that answer.
     init(json: JSONValue, at height: Height) throws(RemoteFailure) {
         guard !json.isNull else { throw BlockSource.absent(height) }
-        guard json["vrank"]?.string ?? "0x" == "0x" else {
-            throw RemoteFailure(
-                .unverifiable, "the header has the field vrank of the unsupported Permissionless hardfork")
-        }
+        // The field of the Permissionless hardfork is empty before it.
+        guard json["vrank"]?.string ?? "0x" == "0x" else { throw RemoteFailure(UnknownRules.headerField("vrank")) }
         do {
             self = try Self.read(try JSONReader(json))
         } catch {
-            throw Self.caveat(about: json).map { RemoteFailure(.unverifiable, $0) }
+            throw Self.unknownField(in: json).map { RemoteFailure(UnknownRules.headerField($0)) }
                 ?? RemoteFailure(.malformed, "\(error)")
         }
         try BlockSource.check(number, isFor: height)

@@ -1,3 +1,4 @@
+package import EthereumChain
 import NodeAPI
 package import Primitives
 
@@ -7,6 +8,7 @@ package struct KaiaGenesis: Sendable {
     let parameters: KaiaParameters
     /// Activation heights, by the name before "CompatibleBlock" in lower case.
     private let forks: [String: Height]
+    package let unknownHardforks: [UnknownHardfork]
     /// Nil if the file has only a configuration.
     let extraData: Bytes?
     private let timestamp: UInt64
@@ -21,14 +23,17 @@ package struct KaiaGenesis: Sendable {
     ) {
         (self.chainID, self.parameters, self.forks) = (chainID, parameters, forks)
         (self.extraData, self.timestamp) = (extraData, timestamp)
+        unknownHardforks = forks.filter { !Self.knownForks.contains($0.key) }.sorted { $0.key < $1.key }.map {
+            UnknownHardfork($0.key, from: .height($0.value))
+        }
     }
 
     func isActive(_ fork: String, at height: Height) -> Bool { forks[fork].map { $0 <= height } ?? false }
 
-    package func caveat(at height: Height) -> String? {
-        forks.keys.filter { !Self.knownForks.contains($0) && isActive($0, at: height) }.min().map {
-            "the genesis activates the hardfork \($0), which this version does not support"
-        }
+    /// Why the rules of the block at `height` are unknown. Nil if they are known.
+    func unknownRules(at height: Height, unknownField: String? = nil) -> UnknownRules? {
+        // Kaia activates hardforks only by height.
+        UnknownRules(at: height, time: 0, unknownField: unknownField, among: unknownHardforks)
     }
 
     /// Starts at a node's block 0. Its hash cannot be computed from the file, because Kaia's accounts are not Ethereum's.

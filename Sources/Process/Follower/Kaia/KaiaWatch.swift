@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import EthereumChain
 import NodeAPI
 import Primitives
 import Seals
@@ -202,7 +203,7 @@ struct KaiaWatch: Sendable {
     /// The flaws of the next block, starting with its seals.
     func flaws(of block: KaiaBlock) -> [BlockFlaw] {
         [sealFlaw(of: block.header), ruleFlaw(of: block.header), contentFlaw(of: block)].compactMap {
-            $0?.doubted(block.caveat ?? genesis.caveat(at: next))
+            $0?.doubted(genesis.unknownRules(at: next, unknownField: block.unknownField)?.description)
         }
     }
 

@@ -47,7 +47,8 @@ extension RemoteNode {
             Result { () throws(RemoteFailure) in
                 let json: JSONValue = try answer.get()
                 return KaiaBlock(
-                    header: try KaiaHeader(json: json, at: height), content: nil, caveat: KaiaHeader.caveat(about: json)
+                    header: try KaiaHeader(json: json, at: height), content: nil,
+                    unknownField: KaiaHeader.unknownField(in: json)
                 )
             }
         }
@@ -95,7 +96,7 @@ extension RemoteNode {
                 try KaiaBlock.adding(receipts, of: transactions, to: checked, header)
             }
         }
-        return KaiaBlock(header: header, content: content, caveat: KaiaHeader.caveat(about: json))
+        return KaiaBlock(header: header, content: content, unknownField: KaiaHeader.unknownField(in: json))
     }
 
     // MARK: Answers that cannot be verified

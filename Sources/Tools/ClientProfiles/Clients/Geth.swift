@@ -33,7 +33,7 @@ enum Geth: ClientRules {
         -> ChainConfiguration
     {
         let config = genesis.config
-        let latest: Fork = version.isBefore(1, 10) ? .istanbul : version.isBefore(1, 10, 4) ? .berlin : .osaka
+        let latest: Fork? = version.isBefore(1, 10) ? .istanbul : version.isBefore(1, 10, 4) ? .berlin : nil
         var chain = try forks(of: config, upTo: latest).configuration(of: genesis)
         let rules = chain.rules
         if rules.phases[0].activation == 0 || rules.earlyForks[0].fork >= .london {
@@ -50,7 +50,7 @@ enum Geth: ClientRules {
     }
 
     /// Without `petersburgBlock`, Constantinople activates as Petersburg.
-    static func forks(of config: JSONReader, upTo latest: Fork) -> ForkKeys {
+    static func forks(of config: JSONReader, upTo latest: Fork?) -> ForkKeys {
         var forks = ForkKeys(latest: latest)
         if !config.has("petersburgBlock"), let index = forks.byHeight.firstIndex(where: { $0.fork == .constantinople })
         {

@@ -14,7 +14,8 @@ public enum ImportProblem: Error, CustomStringConvertible {
     case invalidBlock(height: Height, reason: String)
     /// The root of the snapshot is that of no block of the chain.
     case strangeState(root: Hash32)
-    case unknownFork(name: String)
+    /// The rules of block 0 are unknown, so nothing precedes them.
+    case unsupportedGenesis(reason: String)
     /// The network is Klaytn's or Kaia's, as `evidence` shows.
     case klaytn(evidence: String)
 
@@ -33,7 +34,7 @@ public enum ImportProblem: Error, CustomStringConvertible {
             "\(file) has the block \(found) at height \(height), expected \(expected)"
         case .invalidBlock(let height, let reason): "block \(height) is invalid: \(reason)"
         case .strangeState(let root): "no block of the chain has the state root \(root)"
-        case .unknownFork(let name): "the genesis activates the fork \(name), which Firetower does not support"
+        case .unsupportedGenesis(let reason): "in the genesis, \(reason)"
         case .klaytn(let evidence):
             "Klaytn and Kaia blocks cannot be executed, because their headers, accounts and gas differ from "
                 + "Ethereum's (\(evidence)); `follow` audits them without --client and --state"

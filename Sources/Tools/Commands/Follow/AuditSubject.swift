@@ -104,9 +104,9 @@ struct AuditSubject {
 
     /// What makes a mismatch unverifiable, in sentences.
     var caveats: [String] {
-        if case .kaia(let network) = network { return network.genesis.caveat(at: .max).map { [$0] } ?? [] }
+        if case .kaia(let network) = network { return network.genesis.unknownHardforks.map(\.description) }
         guard case .ethereum(let network) = network else { return [] }
-        return network.caveats.map(\.reason)
+        return network.rules.unknownHardforks.map(\.description) + network.caveats.map(\.reason)
     }
 
     /// What the network's own nodes check, or could, and this audit does not.

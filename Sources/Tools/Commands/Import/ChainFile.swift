@@ -6,15 +6,20 @@ import Seals
 /// Blocks as geth exports them: their encodings, one behind the other; packed or not, in bytes or as hex in a text.
 struct ChainFile {
     let name: String
+    /// Those before `firstUnknown`.
     let blocks: [EthereumBlock]
+    /// The first block whose rules are unknown. The file is not read beyond it.
+    private(set) var firstUnknown: (height: Height, reason: UnknownRules)?
 
     /// - Throws: `.malformed` names the byte at which no whole block begins.
-    init(_ name: String) throws(ImportProblem) {
+    init(_ name: String, under rules: EthereumRules) throws(ImportProblem) {
         self.name = name
         let content = try ImportedFile.content(of: name, limit: ImportLimits.chainBytesMax)
         var decoder = RLPDecoder(try ChainFile.binary(content, file: name))
         var blocks: [EthereumBlock] = []
         while !decoder.isAtEnd {
+            firstUnknown = rules.unknownRules(ofBlock: decoder)
+            if firstUnknown != nil { break }
             var start = decoder
             do throws(RLPError) {
                 blocks.append(try EthereumBlock(from: &decoder))
