@@ -519,8 +519,9 @@ let featureCommands: [Target] = [
         "EconomyCommands",
         uses: [
             "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
-            "Governance", "EconomyContracts", "SystemContracts", "FaultCatalog", "Storage", "NodeAPI", "Configuration",
-            "ChainClient", "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Governance", "EconomyContracts", "SystemContracts", "FaultCatalog", "Incidents", "Storage", "NodeAPI",
+            "Configuration", "ChainClient", "NodeHost", "EconomyService", "Scenarios", "Launcher", "LabRunner",
+            "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     // The commands `register`, `relay`, `exit`, and child chains in `up`, `reset` and `status`.

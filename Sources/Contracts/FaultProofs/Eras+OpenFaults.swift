@@ -7,6 +7,9 @@ extension Eras {
         fault.recovery == recovery(at: fault.height) && (fault.kind != .fork || fault.height > latest?.height ?? 0)
     }
 
+    /// Whether honest nodes halt below the fault: a quorum has sealed it, and no recovery has followed.
+    public func halts(at fault: ProvenFault) -> Bool { fault.isSealed && isOpen(fault) }
+
     /// Whether a rollback or a recovery has dealt with the fault. Conflicting votes above a fork end with that fork.
     ///
     /// - Parameter known: All faults that the node knows.

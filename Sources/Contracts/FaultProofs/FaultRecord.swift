@@ -14,10 +14,10 @@ public struct FaultRecord: Hashable, Sendable {
     public var authority: RecoveryAuthority = .empty
     /// Whether the node knew of an injection that has ordered it. Nodes keep only their latest injections.
     public var isInjected: Bool = false
+}
 
-    /// - Parameter proof: Encoded, as it was verified.
-    public init(id: Hash32, fault: ProvenFault, proof: Bytes, firstSeenMilliseconds: UInt64) {
-        (self.id, self.fault, self.proof) = (id, fault, proof)
-        self.firstSeenMilliseconds = firstSeenMilliseconds
+extension FaultRecord {
+    public init(_ proof: FaultProof, showing fault: ProvenFault, firstSeenMilliseconds: UInt64) {
+        self.init(id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: firstSeenMilliseconds)
     }
 }

@@ -34,11 +34,11 @@ extension HeightExplanation {
             + (rest.last?.lines ?? [])
     }
 
-    private func lines(of proofs: [ProofSummary], after rounds: [RoundAccount]) -> [String] {
+    private func lines(of proofs: [FaultReport], after rounds: [RoundAccount]) -> [String] {
         var lines: [String] = []
         // The conflicting votes of a fork add nothing to its own proof.
-        let forks: [ProofSummary] = proofs.filter { $0.rule == "fork" }
-        let proofs: [ProofSummary] = forks.isEmpty ? proofs : forks
+        let forks: [FaultReport] = proofs.filter { $0.rule == "fork" }
+        let proofs: [FaultReport] = forks.isEmpty ? proofs : forks
         let hasValues: Bool = rounds.contains { !$0.rejections.isEmpty }
         // Nodes can have different proofs of one offense.
         for headline in proofs.map(\.headline).distinct {

@@ -24,7 +24,7 @@ public struct HeightExplanation: Sendable {
     public struct Discarded: Sendable {
         public let era: UInt64
         public let rounds: [RoundAccount]
-        public let proofs: [ProofSummary]
+        public let proofs: [FaultReport]
         /// The block of that era that is still in the chain, if a recovery has kept its branch.
         public let kept: Hash32?
     }
@@ -35,7 +35,7 @@ public struct HeightExplanation: Sendable {
     /// Nil if the committee is unknown.
     public let diagnosis: StallDiagnosis?
     public private(set) var rounds: [RoundAccount] = []
-    public let proofs: [ProofSummary]
+    public let proofs: [FaultReport]
     /// Oldest first.
     public let discarded: [Discarded]
     package let views: [HeightView]
@@ -51,12 +51,12 @@ public struct HeightExplanation: Sendable {
         (self.height, self.views, quorum) = (height, views, known?.quorum)
         committee = known?.members.map(views.name) ?? []
         diagnosis = known.map { StallDiagnosis(at: height, of: $0, views) }
-        let all: [ProofSummary] = views.flatMap(\.proofs).filter { $0.height == height }.distinct
-        let closed: [ProofSummary] = all.filter { $0.isDiscarded || network.hasDiscarded($0) }
+        let all: [FaultReport] = views.flatMap(\.proofs).filter { $0.height == height }
+        let closed: [FaultReport] = all.filter { $0.isDiscarded || network.hasDiscarded($0) }.onePerProof
         let versions: [Discarded] = closed.map(\.era).distinct.sorted().map { era in
             Discarded(height, era: era, proofs: closed.filter { $0.era == era }, views)
         }
-        proofs = all.filter { proof in !versions.flatMap(\.proofs).contains { $0.id == proof.id } }
+        proofs = all.filter { proof in !versions.flatMap(\.proofs).contains { $0.id == proof.id } }.onePerProof
         discarded = versions.filter { $0.kept == nil || !$0.rounds.isEmpty }
         guard let known, ![.derived, .waiting, .untrusted].contains(ending) else { return }
         rounds = RoundAccount.all(at: height, of: known, received, views)
@@ -99,7 +99,7 @@ public struct HeightExplanation: Sendable {
 
 extension HeightExplanation.Discarded {
     /// An era's proofs are closed whether or not its block has stayed, so only the hash shows what was discarded.
-    fileprivate init(_ height: Height, era: UInt64, proofs: [ProofSummary], _ views: [HeightView]) {
+    fileprivate init(_ height: Height, era: UInt64, proofs: [FaultReport], _ views: [HeightView]) {
         let votes: ReceivedVotes = .init(views, discarded: era)
         let kept: Hash32? = views.compactMap(\.certificate?.block).first(where: votes.mentions)
         let lost: ReceivedVotes = kept.map(votes.omitting) ?? votes

@@ -28,7 +28,7 @@ public struct HeightView: Sendable {
     public var conduct: NodeConduct?
     public var notices: [FaultSign] = []
     /// Of any height.
-    public var proofs: [ProofSummary] = []
+    public var proofs: [FaultReport] = []
     /// The sealed blocks, of any height, with a blob that no peer has delivered to the node.
     public var blocksLackingBlobs: [(height: Height, block: Hash32)] = []
 

@@ -17,7 +17,7 @@ extension InjectionOutcome {
     private func isInEra(_ era: UInt64?) -> Bool { injection.era == nil || era ?? injection.era == injection.era }
 
     /// Whether it is the very proof that the table of faults or the fault file expects.
-    func isExpected(_ proof: ProofSummary) -> Bool {
+    func isExpected(_ proof: FaultReport) -> Bool {
         guard reachesLevel(proof), let kind = injection.kind else { return false }
         if isTooFew, injection.level == .fork { return proof.kind == .pair }
         return kind == .custom
@@ -25,13 +25,13 @@ extension InjectionOutcome {
             : kind.proofs.contains { $0.fits(kind: proof.kind.name, rule: proof.rule) }
     }
 
-    func reachesLevel(_ proof: ProofSummary) -> Bool {
+    func reachesLevel(_ proof: FaultReport) -> Bool {
         if isTooFew { return true }
         return injection.level == .fork ? proof.kind == .fork : injection.level != .sealed || proof.isSealed
     }
 
     /// Another injection can make the same validator vote twice on an invalid proposal of its own.
-    private func mayCause(_ proof: ProofSummary) -> Bool {
+    private func mayCause(_ proof: FaultReport) -> Bool {
         guard proof.guilty.isEmpty || proof.guilty.contains(where: names) else { return false }
         guard let kind = injection.kind, kind != .custom else { return true }
         if injection.level == .proposal, proof.kind == .pair { return false }
@@ -40,7 +40,7 @@ extension InjectionOutcome {
     }
 
     /// Whether the proof is about something that this turn has sent.
-    public func covers(_ proof: ProofSummary) -> Bool {
+    public func covers(_ proof: FaultReport) -> Bool {
         guard mayCause(proof) else { return false }
         if injection.forgesHeights { return hasOccurred && !proof.isDiscarded || injection.era == proof.era }
         guard isInEra(proof.era), proof.height == injection.height else { return false }
@@ -50,17 +50,17 @@ extension InjectionOutcome {
     }
 
     /// Nodes keep the first and the latest turns of a repeating order. It was in force at all heights between them.
-    private func spans(_ proof: ProofSummary) -> Bool {
+    private func spans(_ proof: FaultReport) -> Bool {
         injection.repeats && isInEra(proof.era) && heights.contains(proof.height)
             && injection.actor.map(proof.guilty.contains) != false
     }
 
-    func coversForgottenTurn(_ proof: ProofSummary) -> Bool {
+    func coversForgottenTurn(_ proof: FaultReport) -> Bool {
         spans(proof) && isExpected(proof) && !hasTurn(at: proof.height)
     }
 
     /// Whether the order explains a proof against the node, in any turn or attempt.
-    public func excuses(_ node: Address, for proof: ProofSummary) -> Bool {
+    public func excuses(_ node: Address, for proof: FaultReport) -> Bool {
         if spans(proof), node == injection.actor ?? node, injection.kind?.isProvable == true { return true }
         return turns.contains { turn in
             turn.culprits.contains(node) && turn.isInEra(proof.era)

@@ -30,7 +30,7 @@ public struct FaultEvidence: Sendable {
         public init(_ sign: FaultSign, by witness: Address) { (self.sign, self.witness) = (sign, witness) }
     }
 
-    public var proofs: [(proof: ProofSummary, holder: Address)] = []
+    public var proofs: [(proof: FaultReport, holder: Address)] = []
     /// Their notices, and the signs of `MergedConduct`.
     public var signs: [Sighting] = []
     /// Of the nodes that have responded.
@@ -49,7 +49,7 @@ public struct Judgment: Sendable {
     public let outcome: InjectionOutcome
     public let verdict: InjectionVerdict
     /// The evidence about this injection. No sign comes from a culprit.
-    public let proofs: [(proof: ProofSummary, holder: Address)]
+    public let proofs: [(proof: FaultReport, holder: Address)]
     public let signs: [FaultEvidence.Sighting]
     /// The nodes to which a blob of its sealed block is unavailable.
     public let nodesLackingBlobs: [Address]
@@ -61,7 +61,7 @@ public struct Judgment: Sendable {
     /// - Parameter hasTimedOut: Whether the caller has waited for a detection, and that time is over.
     public init(_ outcome: InjectionOutcome, _ evidence: FaultEvidence, hasTimedOut: Bool = false) {
         let turns: [InjectionOutcome] = outcome.injection.repeats ? outcome.turns : [outcome]
-        let proofs: [(proof: ProofSummary, holder: Address)] = evidence.proofs.filter { proof, _ in
+        let proofs: [(proof: FaultReport, holder: Address)] = evidence.proofs.filter { proof, _ in
             turns.contains { $0.covers(proof) } || outcome.coversForgottenTurn(proof)
         }
         let signs: [FaultEvidence.Sighting] = evidence.signs.filter { seen in
@@ -132,7 +132,7 @@ public struct Judgment: Sendable {
     }
 
     /// The proofs that count as its detection. Those against the proposer alone, or of one vote, are not yet the whole fault.
-    public var decisiveProofs: [(proof: ProofSummary, holder: Address)] {
+    public var decisiveProofs: [(proof: FaultReport, holder: Address)] {
         let rule: String? = outcome.injection.expectedRule
         return proofs.filter { proof, _ in
             outcome.isExpected(proof)

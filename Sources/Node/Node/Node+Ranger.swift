@@ -59,7 +59,7 @@ extension Node {
             let entry: ProofRetention.Entry = entry(for: proof.id, fault, bytes: proof.rlp.count)
             guard
                 let dropped = ranger.desk.accept(
-                    entry, haltsChain: { [eras] in $0.isSealed && eras.isOpen($0) })
+                    entry, haltsChain: eras.halts(at:))
             else { return }
             note(.fault(id: proof.id, fault))
             emit(.record(proof, fault, isOwn: number == nil))

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthRPC
 import EthereumChain
+import Incidents
 import JSON
 import NIOCore
 import NIOPosix
@@ -101,7 +102,7 @@ final class EventFeed: NotificationSource {
         switch event {
         case .head(let height): heads(to: height, listeners, &piece)
         case .pending(let transactions): pending(transactions, listeners, &piece)
-        case .fault(let record): piece.add(listeners) { writer in writer.value(FaultReport(record).json) }
+        case .fault(let record): piece.add(listeners) { writer in writer.value(FaultReport(record).eventJSON) }
         case .verdict(let report): piece.add(listeners) { writer in writer.value(VerdictReport.format.write(report)) }
         case .round(let isSealed, let summary):
             piece.add(listeners) { writer in writer.value(CouncilAPI.roundEvent.write((summary, isSealed))) }

@@ -4,7 +4,7 @@ package import ChainClient
 import FaultProofs
 package import Incidents
 import JSON
-package import NodeAPI
+import NodeAPI
 package import Primitives
 import Ranger
 
@@ -51,9 +51,7 @@ package struct NetworkInquiry: Sendable {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             if answer.view.absence == nil { try await answer.view.readProofs(client, verify) }
         }
-        let invalid: [ProofSummary] = answers.flatMap(\.view.proofs).filter {
-            $0.isSealed && !$0.isDiscarded && ![.fork, .pair].contains($0.kind)
-        }
+        let invalid: [FaultReport] = answers.flatMap(\.view.proofs).filter(\.refutesSealedBlock)
         return invalid.map(\.height).min().map {
             "a block at height \($0) is proven invalid, so recover from the common block"
         }
@@ -167,6 +165,6 @@ extension HeightView {
         do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
             throw .unavailable(reason: error.description)
         }
-        proofs = try await verify(faults, client).filter { $0.isDrill != true }.map(ProofSummary.init)
+        proofs = try await verify(faults, client).filter { !$0.isDrill }.map { $0.held(by: name) }
     }
 }

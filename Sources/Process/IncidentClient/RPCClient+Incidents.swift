@@ -2,7 +2,7 @@ package import ChainAccess
 package import ChainClient
 package import Incidents
 import JSON
-package import NodeAPI
+import NodeAPI
 package import Primitives
 import Ranger
 

@@ -40,8 +40,7 @@ extension Host {
             }
             handle(.verified(proof, from: .rpcClient, outcome))
             return board.fault(proof.id)
-                ?? FaultRecord(
-                    id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: WallClock.milliseconds)
+                ?? FaultRecord(proof, showing: fault, firstSeenMilliseconds: WallClock.milliseconds)
         }
     }
 }

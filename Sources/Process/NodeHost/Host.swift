@@ -377,13 +377,12 @@ actor Host {
     }
 
     private func record(_ proof: FaultProof, _ fault: ProvenFault) {
-        var record = FaultRecord(
-            id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: WallClock.milliseconds)
+        var record = FaultRecord(proof, showing: fault, firstSeenMilliseconds: WallClock.milliseconds)
         record.authority = RecoveryAuthority(
             for: fault.recovery, in: node.eras, councils: node.councils, genesis: board.chain.genesis, scheme: P256())
         record.isInjected =
             doubledKeys.explain(fault)
-            || InjectionOutcome.all(in: injectionRecords).explain(ProofSummary(FaultReport(record)))
+            || InjectionOutcome.all(in: injectionRecords).explain(FaultReport(record))
         board.add(record)
         board.events.publish(.fault(record))
         ledger.record(record) { self.post(.storageFailed($0)) }

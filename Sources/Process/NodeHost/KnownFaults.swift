@@ -76,8 +76,7 @@ struct KnownFaults {
             guard proof.recovery != chain.eras.recovery(at: proof.height) else { throw error }
             return nil
         }
-        var record = FaultRecord(
-            id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: stored.firstSeenMilliseconds)
+        var record = FaultRecord(proof, showing: fault, firstSeenMilliseconds: stored.firstSeenMilliseconds)
         record.isInjected = try view.isFaultInjected(stored.id)
         let kept: RecoveryAuthority? = try view.faultAuthority(stored.id)
         record.authority =

@@ -238,7 +238,7 @@ actor LedgerWorker {
                     StoredFault(record), proof: record.proof, history: record.fault.history,
                     authority: record.authority, isInjected: record.isInjected)
                 let fault: ProvenFault = record.fault
-                if fault.isSealed, worker.board.chain.eras.isOpen(fault) {
+                if worker.board.chain.eras.halts(at: fault) {
                     try worker.store.holdHistory(from: max(fault.height, 1) - 1)
                 }
             }

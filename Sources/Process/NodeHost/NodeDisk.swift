@@ -151,7 +151,7 @@ package struct NodeDisk {
         _ store: ChainStore, _ memory: NodeMemory, _ eras: Eras
     ) -> (height: Height, fault: Hash32)? {
         let next = store.head.height + 1
-        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && eras.isOpen($0.fault) }
+        return memory.faults.first { $0.fault.height == next && eras.halts(at: $0.fault) }
             .map { (next, $0.id) }
     }
 

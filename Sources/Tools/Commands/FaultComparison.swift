@@ -1,5 +1,6 @@
 import FaultCatalog
 import FaultProofs
+import Incidents
 import Launcher
 import NodeAPI
 import Primitives
@@ -8,7 +9,7 @@ import Primitives
 struct FaultComparison {
     /// The faults of one chain, and the ids of those that need not be expected. Only a descendant has a name.
     /// `overrides` describes each validator's overrides that no client has requested.
-    typealias Chain = (child: String?, flags: [FaultLab.Flag], excused: Set<Hash32>, overrides: [String])
+    typealias Chain = (child: String?, reports: [FaultReport], excused: Set<Hash32>, overrides: [String])
 
     /// Faults without a proof.
     let missing: [String]
@@ -18,25 +19,26 @@ struct FaultComparison {
     private let expected: [String]
 
     init(_ wanted: [ExpectedFault], _ chains: [Chain]) {
-        let all: [FaultLab.Flag] = chains.flatMap(\.flags)
+        let all: [FaultReport] = chains.flatMap(\.reports)
         let undone: Set<Hash32> = Set(all.filter(\.isUndone).map(\.id))
-        let standing: [FaultLab.Flag] = all.filter { !undone.contains($0.id) }
+        let standing: [FaultReport] = all.filter { !undone.contains($0.id) }
         let overrides: [String] = chains.flatMap(\.overrides)
         expected = wanted.map {
             $0.name + ($0.isOverride || $0.isProven(by: standing) ? "" : " (undone by a rollback)")
         }
         missing = wanted.filter { $0.isOverride ? overrides.isEmpty : !$0.isProven(by: all) }.map(\.name)
         surplus =
-            chains.flatMap { child, flags, excused, _ -> [String] in
-                let allowed: [FaultLab.Flag] = flags.filter { flag in
-                    excused.contains(flag.id) || wanted.contains { $0.explains(flag, among: flags) }
+            chains.flatMap { child, reports, excused, _ -> [String] in
+                let allowed: [FaultReport] = reports.filter { report in
+                    excused.contains(report.id) || wanted.contains { $0.explains(report, among: reports) }
                 }
                 let ids: Set<Hash32> = Set(allowed.map(\.id))
-                return flags.filter { flag in !ids.contains(flag.id) && !allowed.contains(where: flag.follows) }.map {
-                    flag in
-                    "\(flag.fault.kind.name) \(flag.fault.rule) at height \(flag.height)\(child.map { " of \($0)" } ?? "")"
-                        + (undone.contains(flag.id) ? " (undone, but not injected)" : "")
-                }
+                return reports.filter { report in !ids.contains(report.id) && !allowed.contains(where: report.follows) }
+                    .map {
+                        report in
+                        "\(report.code) at height \(report.height)\(child.map { " of \($0)" } ?? "")"
+                            + (undone.contains(report.id) ? " (undone, but not injected)" : "")
+                    }
             }.distinct + (wanted.contains(where: \.isOverride) ? [] : overrides)
     }
 
@@ -67,20 +69,20 @@ struct ExpectedFault {
     private var isFork: Bool { FaultKind(rawValue: name) == .fork }
 
     /// Conflicting votes come with a fork, but do not prove one.
-    fileprivate func isProven(by flags: [FaultLab.Flag]) -> Bool {
-        flags.contains { fits($0) && (!isFork || $0.fault.kind == .fork) }
+    fileprivate func isProven(by reports: [FaultReport]) -> Bool {
+        reports.contains { fits($0) && (!isFork || $0.kind == .fork) }
     }
 
-    /// Whether the flag may come of this fault. A fork explains only the votes of its own era, from its height on.
-    fileprivate func explains(_ flag: FaultLab.Flag, among flags: [FaultLab.Flag]) -> Bool {
-        fits(flag)
+    /// Whether the report may come of this fault. A fork explains only the votes of its own era, from its height on.
+    fileprivate func explains(_ report: FaultReport, among reports: [FaultReport]) -> Bool {
+        fits(report)
             && (!isFork
-                || flags.contains {
-                    $0.fault.kind == .fork && $0.fault.era == flag.fault.era && $0.height <= flag.height
+                || reports.contains {
+                    $0.kind == .fork && $0.era == report.era && $0.height <= report.height
                 })
     }
 
-    private func fits(_ flag: FaultLab.Flag) -> Bool {
-        proofs.contains { $0.fits(kind: flag.fault.kind.name, rule: flag.fault.rule) }
+    private func fits(_ report: FaultReport) -> Bool {
+        proofs.contains { $0.fits(kind: report.kind.name, rule: report.rule) }
     }
 }

@@ -86,14 +86,14 @@ struct FaultListCommand: CheckCommand {
         /// Nil for the selected chain.
         let child: String?
         let network: any NetworkView
-        var flags: [FaultLab.Flag] = []
+        var reports: [FaultReport] = []
     }
 
     func verdict() async throws -> Verdict {
         let network: any NetworkView = try await options.open()
         guard isCheck else {
             let own: ChainFaults = .init(child: nil, network: network)
-            try await show([ChainFaults(child: nil, network: network, flags: flags(of: own))])
+            try await show([ChainFaults(child: nil, network: network, reports: faults(of: own))])
             if !json { for line in await unrequestedOverrides(in: own) { say(line + ".") } }
             return .yes
         }
@@ -108,16 +108,16 @@ struct FaultListCommand: CheckCommand {
         guard !json else {
             let documents: [JSONValue] = chains.flatMap { chain in
                 let place: [String: JSONValue] = chain.child.map { ["child": .string($0)] } ?? [:]
-                return chain.flags.map { $0.json(chain.network.record.name(of:)).setting(place) }
+                return chain.reports.map { $0.listedJSON(chain.network.record.name(of:)).setting(place) }
             }
             return sayJSON(.array(documents))
         }
-        for chain in chains where chain.child == nil || !chain.flags.isEmpty {
-            let (flags, network): ([FaultLab.Flag], any NetworkView) = (chain.flags, chain.network)
+        for chain in chains where chain.child == nil || !chain.reports.isEmpty {
+            let (reports, network): ([FaultReport], any NetworkView) = (chain.reports, chain.network)
             if let child = chain.child { say("\nOn the child chain \(child):") }
-            let injections: [InjectionOutcome] = flags.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
-            for line in Reports.flags(flags, of: injections, network) { say(line) }
-            guard !flags.isEmpty else { continue }
+            let injections: [InjectionOutcome] = reports.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
+            for line in Reports.faults(reports, of: injections, network) { say(line) }
+            guard !reports.isEmpty else { continue }
             for line in Reports.droppedProofs(await NetworkStatus(of: network).nodes) { say(line) }
         }
     }
@@ -125,14 +125,14 @@ struct FaultListCommand: CheckCommand {
     /// Heights of different chains cannot be compared.
     private func firstHeight(of chain: ChainFaults) -> Height { chain.child == nil ? since : 0 }
 
-    private func flags(of chain: ChainFaults) async throws -> [FaultLab.Flag] {
+    private func faults(of chain: ChainFaults) async throws -> [FaultReport] {
         let lab: FaultLab = .init(chain.network)
-        let present: [FaultLab.Flag] = try await isCheck ? lab.checkedFlags() : lab.flags()
-        let (replaced, unproven): ([FaultLab.Flag], [FaultReport]) = try await chain.network.replacedFaults(
+        let present: [FaultReport] = try await isCheck ? lab.checkedFaults() : lab.faults()
+        let (replaced, unproven): ([FaultReport], [FaultReport]) = try await chain.network.replacedFaults(
             besides: present)
         if !unproven.isEmpty {
             let problem: String = "cannot verify \(unproven.count.counted("fault")) of a replaced chain"
-            guard !isCheck || unproven.allSatisfy({ $0.isInjected == true }) else {
+            guard !isCheck || unproven.allSatisfy(\.isInjected) else {
                 throw TestnetError.operation(problem, reason: ReplacedFault.unprovenReason)
             }
             Console.complain("note: \(problem): \(ReplacedFault.unprovenReason)\n")
@@ -157,20 +157,20 @@ struct FaultListCommand: CheckCommand {
     /// The ids of the injected faults that a rollback has undone, or whose chain was replaced.
     private func excused(in chain: ChainFaults) async throws -> Set<Hash32> {
         // A ranger that was down during the rollback may not know of it yet.
-        let undone: [FaultLab.Flag] = chain.flags.filter(\.isUndone)
-        let unmarked: [FaultLab.Flag] = undone.filter { $0.fault.isInjected != true && $0.fault.isReplaced != true }
+        let undone: [FaultReport] = chain.reports.filter(\.isUndone)
+        let unmarked: [FaultReport] = undone.filter { !$0.isInjected && !$0.isReplaced }
         // The nodes that have a proof may have missed the order, which its culprits still know.
         let injections: [InjectionOutcome] =
             unmarked.isEmpty ? [] : try await FaultLab(chain.network).inquiry().outcomes()
-        let explained: [FaultLab.Flag] = unmarked.filter { injections.explain(ProofSummary($0.fault)) }
-        return Set((undone.filter { $0.fault.isInjected == true } + explained).map(\.id))
+        let explained: [FaultReport] = unmarked.filter { injections.explain($0) }
+        return Set((undone.filter(\.isInjected) + explained).map(\.id))
     }
 
     /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
     private func requireNothingNew(onDisksOf chain: ChainFaults) async throws {
         let network: any NetworkView = chain.network
         let absent: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) != .running }
-        let known: [FaultLab.Flag] = absent.isEmpty ? [] : try await FaultLab(network).flags()
+        let known: [FaultReport] = absent.isEmpty ? [] : try await FaultLab(network).faults()
         for node in absent {
             let stored: [StoredConviction]?
             do {
@@ -195,10 +195,10 @@ struct FaultListCommand: CheckCommand {
                 continue
             }
             for fault in stored where fault.height >= firstHeight(of: chain) {
-                let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.fault.guilty)
+                let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap(\.guilty)
                 // The running nodes may have dropped it, and a later repetition leads to the same verdict.
                 let isRepeated: Bool = known.contains {
-                    $0.height > fault.height && $0.fault.rule == fault.rule && $0.fault.guilty == fault.guilty
+                    $0.height > fault.height && $0.rule == fault.rule && $0.guilty == fault.guilty
                         && !$0.isUndone
                 }
                 guard isRepeated || fault.guilty.allSatisfy(guilty.contains) else {
@@ -223,13 +223,13 @@ struct FaultListCommand: CheckCommand {
             var known: [FaultComparison.Chain] = []
             var gap: TestnetError?
             for index in chains.indices {
-                do { chains[index].flags = try await flags(of: chains[index]) } catch {
+                do { chains[index].reports = try await faults(of: chains[index]) } catch {
                     guard let child = chains[index].child else { throw error }
                     gap = gap ?? .operation("cannot check the child chain \(child)", reason: error.readableDescription)
                 }
                 let chain: ChainFaults = chains[index]
                 known.append(
-                    (chain.child, chain.flags, try await excused(in: chain), await unrequestedOverrides(in: chain)))
+                    (chain.child, chain.reports, try await excused(in: chain), await unrequestedOverrides(in: chain)))
             }
             let comparison: FaultComparison = .init(wanted, known)
             if !comparison.isFinal, await poll.next() {

@@ -4,6 +4,7 @@ import ChainClient
 import Configuration
 import Crypto
 import FaultProofs
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -32,16 +33,16 @@ extension NetworkView {
     /// The faults of replaced chains that are not among those of the present one.
     ///
     /// - Returns: Also those that a node reports, but cannot prove because their genesis is too large.
-    func replacedFaults(besides known: [FaultLab.Flag]) async throws -> (
-        flags: [FaultLab.Flag], unproven: [FaultReport]
+    func replacedFaults(besides known: [FaultReport]) async throws -> (
+        proven: [FaultReport], unproven: [FaultReport]
     ) {
         let others: [ReplacedFault] = try await replacedFaults(id: nil).filter { fault in
             !known.contains { $0.id == fault.report.id }
         }
-        guard local == nil else { return (others.map(\.flag), []) }
-        var flags: [FaultLab.Flag] = []
-        for fault in others { if let proven = try await verified(fault) { flags.append(proven.flag) } }
-        return (flags, others.map(\.report).filter { other in !flags.contains { $0.id == other.id } })
+        guard local == nil else { return (others.map(\.heldReport), []) }
+        var reports: [FaultReport] = []
+        for fault in others { if let proven = try await verified(fault) { reports.append(proven.heldReport) } }
+        return (reports, others.map(\.report).filter { other in !reports.contains { $0.id == other.id } })
     }
 
     /// The one fault of a replaced chain whose id begins so, with its evidence. Nil if the present chain has it too.
@@ -50,7 +51,7 @@ extension NetworkView {
             [id.hex[...], id.hex.dropFirst(2)].contains { $0.hasPrefix(prefix.lowercased()) }
         }
         let found: [ReplacedFault] = try await replacedFaults(id: nil).filter { matches($0.report.id) }
-        guard found.count == 1, try await !FaultLab(self).flags().contains(where: { matches($0.id) }) else {
+        guard found.count == 1, try await !FaultLab(self).faults().contains(where: { matches($0.id) }) else {
             return nil
         }
         guard local == nil else { return try await replacedFaults(id: found[0].report.id).first }
@@ -76,14 +77,12 @@ extension NetworkView {
             guard let genesis = bundle.genesis else { return nil }
             let chain: ChainSpec = try genesis.spec(features: InstalledFeatures.all)
             let proven: ProvenFault = try verify(bundle, genesis: genesis, spec: { _ in chain }, scheme: P256())
-            guard fault.report.states(proven), genesis.hash == fault.genesisHash else {
-                throw ChainError.malformed("it proves this instead: \(proven.headline)")
+            guard genesis.hash == fault.genesisHash else {
+                throw ProofRejection.wrongGenesis(expected: fault.genesisHash, found: genesis.hash)
             }
             var fault: ReplacedFault = fault
-            (fault.report.summary, fault.report.expected, fault.report.found) = (
-                proven.headline, proven.expected, proven.found
-            )
-            (fault.report.isUndone, fault.report.isDiscarded, fault.report.isReplaced) = (true, true, true)
+            fault.report = try fault.report.confirmed(by: proven)
+            fault.report.markReplaced()
             return fault
         } catch {
             throw TestnetError.operation(

@@ -4,6 +4,7 @@ import ChainRPC
 import Configuration
 import Crypto
 import FaultProofs
+import Incidents
 import JSON
 package import Launcher
 import NodeAPI
@@ -21,7 +22,8 @@ struct ReplacedFault: JSONDocument {
     var genesisHash: Hash32 = .zero
     var report: FaultReport = .blank
 
-    var flag: FaultLab.Flag { FaultLab.Flag(ranger: node, fault: report) }
+    /// The report with the name of the node that had the proof.
+    var heldReport: FaultReport { report.held(by: node) }
 
     static let format: JSONFormat<Self> = .object("ReplacedFault", blank: Self()) { fields in
         fields.required("node", \.node, .string, "The node that had the proof.")
@@ -111,15 +113,15 @@ package struct ReplacedFaults {
         let network: LocalNetwork = try .init(folder)
         var found: [(fault: ReplacedFault, evidence: Bytes)] = []
         var drills: Set<Hash32> = []
-        var all: [FaultLab.Flag] = []
+        var all: [FaultReport] = []
         for node in network.record.rangers + network.record.council {
             do {
                 for (report, evidence) in try network.storedProofs(of: node) {
                     let fault: ReplacedFault = .init(
                         node: node.name, genesisHash: network.record.genesisHash, report: report)
-                    all.append(fault.flag)
-                    if report.isDrill == true { drills.insert(report.id) }
-                    if node.role == .council, found.contains(where: { $0.fault.flag.covers(fault.flag) }) { continue }
+                    all.append(report)
+                    if report.isDrill { drills.insert(report.id) }
+                    if node.role == .council, found.contains(where: { $0.fault.report.covers(report) }) { continue }
                     found.append((fault, evidence))
                 }
             } catch {
@@ -128,7 +130,7 @@ package struct ReplacedFaults {
                     "warning: cannot keep the fault proofs of \(node.name): \(error.readableDescription)\n")
             }
         }
-        for index in found.indices { found[index].fault.report = found[index].fault.flag.marked(by: all).fault }
+        for index in found.indices { found[index].fault.report = found[index].fault.report.marked(by: all) }
         return found.filter { !drills.contains($0.fault.report.id) }.map { ($0.fault, $0.evidence) }
     }
 }
@@ -162,18 +164,15 @@ extension LocalNetwork {
             // Earlier releases stored no history of the council, without which the row is all that is known.
             if let fault = try? verify(bundle, genesis: genesis, spec: { _ in chain }, scheme: P256()) {
                 let record: FaultRecord = .init(
-                    id: row.id, fault: fault, proof: proof, firstSeenMilliseconds: row.firstSeenMilliseconds)
+                    bundle.proof, showing: fault, firstSeenMilliseconds: row.firstSeenMilliseconds)
                 report = FaultReport(record)
-                report.isSealed = fault.isSealed
-                report.isDrill = record.isDrill(under: genesis.rules) { address, slot in
+                report.marks[.drill] = record.isDrill(under: genesis.rules) { address, slot in
                     try reader.read { view throws(StorageError) in try view.storage(address, slot, at: view.stateHeight)
                     }
                 }
             }
-            if try reader.read({ view throws(StorageError) in try view.isFaultInjected(row.id) }) {
-                report.isInjected = true
-            }
-            (report.isUndone, report.isDiscarded, report.isReplaced) = (true, true, true)
+            report.isInjected = try reader.read { view throws(StorageError) in try view.isFaultInjected(row.id) }
+            report.markReplaced()
             return (report, bundle.rlp)
         }
     }

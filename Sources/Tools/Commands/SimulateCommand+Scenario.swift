@@ -1,5 +1,6 @@
 import ArgumentParser
 import Dispatch
+import Incidents
 import JSON
 import Lab
 import Launcher
@@ -25,7 +26,7 @@ extension SimulateCommand {
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
         for event in events { say(event) }
         for finding in assessment.findings { say(finding.summary) }
-        for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
+        for proof in assessment.proofs { say("proof \(proof.report.code), \(proof.byteCount.counted("byte"))") }
         if !assessment.convicted.isEmpty { say("convicted: \(assessment.convicted.joined(separator: ", "))") }
         for line in assessment.reasons + assessment.explanation { say(line) }
         say("\(scenario.name): \(assessment.isGreen ? "green" : "red")")

@@ -44,7 +44,7 @@ struct FaultShowCommand: AsyncParsableCommand {
         guard !json else { return sayJSON(fault.json) }
         let save: String = network.command("faults save \(fault.report.id.hex.prefix(10)) FILE")
         say("fault \(fault.report.id)")
-        for line in Reports.explanation([fault.flag.summary + "."], network) { say(line) }
+        for line in Reports.explanation([fault.report.labeledHeadline + "."], network) { say(line) }
         say("\nNobody is slashed for it. To save its proof, run \(save).")
     }
 }

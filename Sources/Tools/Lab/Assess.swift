@@ -1,3 +1,4 @@
+import FaultProofs
 import Incidents
 import Primitives
 
@@ -31,7 +32,7 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
         case .open(let why), .failed(let why): reasons.append("\(finding.expectation): \(why)")
         }
     }
-    let wrongAccusations = comparison.accusationsOfTheHonest + comparison.unprovenFlags
+    let wrongAccusations = comparison.accusationsOfTheHonest + comparison.unprovenFaults
     reasons += wrongAccusations + comparison.unreadProofs + comparison.unexpectedForks + comparison.silentOracles
     for act in observations.acts where !reasons.isEmpty && observations.outcome(of: act)?.isHarmless == true {
         reasons.append("the edited block \(act.height ?? 0) is valid, so there was nothing to detect")
@@ -48,7 +49,7 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
     return Assessment(
         scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, unreadProofs: comparison.unreadProofs,
         findings: findings, proofs: comparison.proofs(of: findings),
-        convicted: observations.guilty(in: observations.verifiedFlags),
+        convicted: observations.guilty(in: observations.verifiedFaults),
         refusedSteps: observations.acts.filter { $0.wasRefused == true }.map(\.step), isRefuted: isRefuted)
 }
 
@@ -101,34 +102,38 @@ struct Comparison {
     // MARK: Whatever is expected
 
     var accusationsOfTheHonest: [String] {
-        let accusations: [String] = seen.unexplainedAccusations.map { flag, accused in
-            "\(flag.node) accuses \(seen.name(of: accused) ?? "\(accused)"), which is honest: \(flag.kind) \(flag.rule)"
+        let accusations: [String] = seen.unexplainedAccusations.map { observed, accused in
+            "\(observed.report.holder) accuses \(seen.name(of: accused) ?? "\(accused)"), which is honest: \(observed.report.code)"
         }
         // A fork across rounds may convict only by the votes at its height or above.
-        let empty: [String] = seen.flags.filter { flag in
-            flag.guilty.isEmpty
-                && !(flag.showsFork
-                    && seen.flags.contains { $0.kind == "PAIR" && $0.era == flag.era && $0.height >= flag.height })
+        let empty: [String] = seen.faults.filter { observed in
+            observed.report.guilty.isEmpty
+                && !(observed.report.kind == .fork
+                    && seen.faults.contains {
+                        $0.report.kind == .pair && $0.report.era == observed.report.era
+                            && $0.report.height >= observed.report.height
+                    })
         }.map {
-            "\($0.node) reports a fault with no guilty validator: \($0.kind) \($0.rule)"
+            "\($0.report.holder) reports a fault with no guilty validator: \($0.report.code)"
         }
         return (accusations + empty).distinct
     }
 
-    /// Flags whose proof shows nothing.
-    var unprovenFlags: [String] {
-        seen.flags.compactMap { flag in
-            seen.proofs.first { $0.id == flag.id }?.refusal.map {
-                "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)"
+    /// Reports whose proof shows nothing.
+    var unprovenFaults: [String] {
+        seen.faults.compactMap { observed in
+            seen.proofs.first { $0.id == observed.report.id }?.refusal.map {
+                "the proof of \(observed.report.code) is invalid: \($0)"
             }
         }.distinct
     }
 
     /// A proof that could not be fetched is neither a detection nor a false accusation.
     var unreadProofs: [String] {
-        seen.flags.filter { flag in !seen.proofs.contains { $0.id == flag.id } && !seen.droppedProofs.contains(flag.id)
+        seen.faults.filter { observed in
+            !seen.proofs.contains { $0.id == observed.report.id } && !seen.droppedProofs.contains(observed.report.id)
         }
-        .map { "the proof of \($0.kind) \($0.rule) was not checked" }.distinct
+        .map { "the proof of \($0.report.code) was not checked" }.distinct
     }
 
     var unexpectedForks: [String] {
@@ -147,7 +152,8 @@ struct Comparison {
         let last = seen.acts.map { $0.effect ?? $0.at }.max() ?? .zero
         let stopped = scenario.stopped(afterStep: scenario.steps.count - 1)
         return seen.nodes.filter { $0.isRanger && !stopped.contains($0.name) }.compactMap { node in
-            isRead(.flags, at: node.name, since: last) ? nil : "the faults of \(node.name) were not read after the step"
+            isRead(.faults, at: node.name, since: last)
+                ? nil : "the faults of \(node.name) were not read after the step"
         } + (seen.nodes.isEmpty ? ["no nodes were observed"] : [])
     }
 
@@ -157,18 +163,8 @@ struct Comparison {
 
     // MARK: What was shown
 
-    func proofs(of findings: [Finding]) -> [Assessment.ShownProof] {
-        let ids = findings.flatMap(\.flags).distinct
-        var proofs = [Assessment.ShownProof]()
-        for id in ids {
-            guard let flag = seen.flags.first(where: { $0.id == id }),
-                let proof = seen.proofs.first(where: { $0.id == id })
-            else { continue }
-            proofs.append(
-                Assessment.ShownProof(
-                    id: flag.id, kind: flag.kind, rule: flag.rule, byteCount: proof.byteCount,
-                    verifying: proof.verifying))
-        }
-        return proofs.sorted { $0.byteCount < $1.byteCount }
+    func proofs(of findings: [Finding]) -> [ProofCheck] {
+        findings.flatMap(\.proofIDs).distinct.compactMap { id in seen.proofs.first { $0.id == id } }
+            .sorted { $0.byteCount < $1.byteCount }
     }
 }

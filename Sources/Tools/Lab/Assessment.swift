@@ -13,7 +13,7 @@ public struct Assessment: Sendable, Hashable {
     /// One for each expectation, in the scenario's order.
     public let findings: [Finding]
     /// The proofs by which expectations were met, by all of whom it was expected or by some; smallest first.
-    public let proofs: [ShownProof]
+    public let proofs: [ProofCheck]
     /// By name, the validators that any verified proof of the run convicts, whether or not it was expected.
     public let convicted: [String]
     /// The indices of the steps that were refused, as the scenario expects.
@@ -43,15 +43,6 @@ public struct Assessment: Sendable, Hashable {
             act.effect != nil && seen.era(atStep: act.step) == seen.rollbacks.count
                 && (!act.isConfirmed || findings.contains { $0.step == act.step && $0.outcome != .met })
         }?.height
-    }
-
-    /// A proof that met an expectation.
-    public struct ShownProof: Sendable, Hashable {
-        public let id: Hash32
-        public let kind: String
-        public let rule: String
-        public let byteCount: Int
-        public let verifying: Duration?
     }
 
     /// By whom what was to be detected was detected, and how long after its effect: by proofs, if there are any, else
@@ -89,7 +80,7 @@ public struct Finding: Sendable, Hashable {
     /// Who saw it and when, counted from the disruption's effect; some may have where the outcome is not `.met`.
     public let detections: [Detection]
     /// Faults that met it.
-    public let flags: [Hash32]
+    public let proofIDs: [Hash32]
     /// False if it is not met only because no node could tell.
     var isChecked: Bool = true
 

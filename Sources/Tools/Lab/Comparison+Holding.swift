@@ -1,19 +1,20 @@
+import FaultProofs
 import Incidents
 import Primitives
 
-// What must hold for as long as the span, and flags.
+// What must hold for as long as the span, and proofs.
 extension Comparison {
     func nothingFlagged(_ act: Observations.Act, from effect: Duration, for span: Duration) -> Answer {
         // Faults that an earlier step expected do not count, and neither do those that a later step injects.
-        let isExpected: (Observations.Flag) -> Bool = expectedFlags(beforeStep: act.step)
+        let isExpected: (ObservedFault) -> Bool = expectedFaults(beforeStep: act.step)
         let nextFault = seen.acts.first { $0.step > act.step && !$0.culprits.isEmpty }
-        if let flag = seen.flags.first(where: { !isExpected($0) && $0.at <= nextFault?.at ?? $0.at }) {
-            return Answer(.failed("\(flag.node) flags \(flag.kind) \(flag.rule)"))
+        if let observed = seen.faults.first(where: { !isExpected($0) && $0.at <= nextFault?.at ?? $0.at }) {
+            return Answer(.failed("\(observed.report.holder) flags \(observed.report.code)"))
         }
         let stopped = scenario.stopped(afterStep: act.step)
         let rangers = names(in: .everyRanger).filter { !stopped.contains($0) }
         guard !rangers.isEmpty else { return Answer(.failed("there is no honest ranger to observe")) }
-        guard rangers.allSatisfy({ isRead(.flags, at: $0, since: effect + span) }) else {
+        guard rangers.allSatisfy({ isRead(.faults, at: $0, since: effect + span) }) else {
             return Answer(.open("not observed for the full \(span.lab)"))
         }
         guard let gap = missingWitness(for: act, until: effect + span) else { return Answer(.met) }
@@ -22,25 +23,28 @@ extension Comparison {
         return answer
     }
 
-    /// Tests whether a flag belongs to a fault that met a `flagged` expectation of an earlier step.
-    private func expectedFlags(beforeStep step: Int) -> (Observations.Flag) -> Bool {
-        var met: [(flag: Observations.Flag, fault: Observations.Act)] = []
+    /// Tests whether a report belongs to a fault that met a `flagged` expectation of an earlier step.
+    private func expectedFaults(beforeStep step: Int) -> (ObservedFault) -> Bool {
+        var met: [(observed: ObservedFault, fault: Observations.Act)] = []
         for act in seen.acts where act.step < step {
             for expectation in scenario.steps[act.step].expectations {
                 guard case .flagged(let flagging) = expectation.what, let effect = act.effect else { continue }
-                let ids: [Hash32] = flagged(flagging, act, from: effect, within: expectation.span).flags
-                met += seen.flags.filter { ids.contains($0.id) }.map { ($0, fault(before: act)) }
+                let ids: [Hash32] = flagged(flagging, act, from: effect, within: expectation.span).proofIDs
+                met += seen.faults.filter { ids.contains($0.report.id) }.map { ($0, fault(before: act)) }
             }
         }
         let turns: [Int: [InjectionOutcome]] = Dictionary(
             uniqueKeysWithValues: seen.acts.map { ($0.step, seen.outcome(of: $0)?.turns ?? []) })
-        return { flag in
-            let causes: [Int] = seen.acts.map(\.step).filter { turns[$0]?.contains { $0.covers(flag.summary) } == true }
+        return { observed in
+            let causes: [Int] = seen.acts.map(\.step).filter {
+                turns[$0]?.contains { $0.covers(observed.report) } == true
+            }
             return met.contains { known, fault in
                 // The proof of a repetition can be read before the culprit's record of that turn.
-                let isRepetition: Bool = scenario.steps[fault.step].repeats && causes.isEmpty && known.kind == flag.kind
-                return known.era == flag.era
-                    && (known.height == flag.height || causes.contains(fault.step) || isRepetition)
+                let isRepetition: Bool =
+                    scenario.steps[fault.step].repeats && causes.isEmpty && known.report.kind == observed.report.kind
+                return known.report.era == observed.report.era
+                    && (known.report.height == observed.report.height || causes.contains(fault.step) || isRepetition)
             }
         }
     }
@@ -102,7 +106,7 @@ extension Comparison {
     /// After the start of its turn, an injection has this long to be missed and tried again. Colluders wait 3 seconds.
     static let retryGrace: Duration = .seconds(6)
 
-    // MARK: Flags
+    // MARK: Proofs
 
     func flagged(
         _ flagging: Expectation.Flagging, _ act: Observations.Act, from effect: Duration, within span: Duration
@@ -114,15 +118,15 @@ extension Comparison {
         }
         var used: [Hash32] = []
         var answer = awaited(by: .everyRanger, from: origin, within: span) { name in
-            let (sight, flags) = sight(of: flagging, act, by: name)
-            used += flags
+            let (sight, ids) = sight(of: flagging, act, by: name)
+            used += ids
             return sight
         }
-        answer.flags = used.distinct
+        answer.proofIDs = used.distinct
         // Keeping a proof from an earlier step is not a detection, and has no detection time.
         answer.detections.removeAll { detection in
-            seen.flags.contains {
-                $0.node == detection.by && used.contains($0.id) && $0.at <= act.at
+            seen.faults.contains {
+                $0.report.holder == detection.by && used.contains($0.report.id) && $0.at <= act.at
                     && fault(before: act).step < act.step
             }
         }
@@ -136,17 +140,17 @@ extension Comparison {
         // Several steps can inject into one height, and the last one can expect the proofs of all.
         let outcomes: [InjectionOutcome] = seen.acts.filter { act.fault != nil && $0.height == act.height }.compactMap(
             seen.outcome)
-        let matching = seen.flags.filter {
-            $0.node == name && flagging.kinds.contains($0.kind)
-                && (flagging.rules.isEmpty || flagging.rules.contains($0.rule))
-                && (act.isAtAnyHeight || $0.height == act.height ?? $0.height) && lifetime.contains($0.at)
-                && ($0.at >= act.at || ($0.at >= fault.at && $0.height == fault.height ?? $0.height))
-        }.filter { flag in outcomes.isEmpty || outcomes.contains { $0.covers(flag.summary) } }
+        let matching = seen.faults.filter {
+            $0.report.holder == name && flagging.kinds.contains($0.report.kind.name)
+                && (flagging.rules.isEmpty || flagging.rules.contains($0.report.rule))
+                && (act.isAtAnyHeight || $0.report.height == act.height ?? $0.report.height) && lifetime.contains($0.at)
+                && ($0.at >= act.at || ($0.at >= fault.at && $0.report.height == fault.height ?? $0.report.height))
+        }.filter { observed in outcomes.isEmpty || outcomes.contains { $0.covers(observed.report) } }
         let wanted = flagging.kinds.joined(separator: " or ")
         guard let first = matching.first else { return (.notYet("\(name) flagged no \(wanted)"), []) }
         if let most = flagging.bytesMax {
-            for flag in matching {
-                guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else { continue }
+            for observed in matching {
+                guard let proof = seen.proofs.first(where: { $0.id == observed.report.id }) else { continue }
                 guard proof.byteCount > most else { continue }
                 return (
                     .wrong("a proof is \(proof.byteCount.grouped) bytes long, expected at most \(most.grouped)"), []
@@ -155,25 +159,25 @@ extension Comparison {
         }
         if case .together(let count) = flagging.guilty {
             var (guilty, ids) = ([Address](), [Hash32]())
-            for flag in matching {
-                guilty += flag.guilty
-                ids.append(flag.id)
-                if guilty.distinct.count >= count { return (.at(flag.at), ids) }
+            for observed in matching {
+                guilty += observed.report.guilty
+                ids.append(observed.report.id)
+                if guilty.distinct.count >= count { return (.at(observed.at), ids) }
             }
             return (.notYet("\(name) convicts \(guilty.distinct.count.counted("validator")), expected \(count)"), ids)
         }
         // Whoever is accused wrongly is found by the oracle that is always on.
         if let right = matching.first(where: { isRight($0, flagging.guilty, fault) }) {
-            return (.at(right.at), [right.id])
+            return (.at(right.at), [right.report.id])
         }
-        let named = first.guilty.map { seen.name(of: $0) ?? "\($0)" }.joined(separator: ", ")
+        let named = first.report.guilty.map { seen.name(of: $0) ?? "\($0)" }.joined(separator: ", ")
         return (.notYet("\(name) accuses \(named) for \(wanted), expected \(flagging.guilty)"), [])
     }
 
     private func isRight(
-        _ flag: Observations.Flag, _ guilty: Expectation.Guilty, _ act: Observations.Act
+        _ observed: ObservedFault, _ guilty: Expectation.Guilty, _ act: Observations.Act
     ) -> Bool {
-        let (found, culprits) = (flag.guilty.distinct.sorted(), act.culprits.compactMap(seen.address))
+        let (found, culprits) = (observed.report.guilty.distinct.sorted(), act.culprits.compactMap(seen.address))
         return switch guilty {
         case .culprits: found == culprits.distinct.sorted() && !found.isEmpty
         case .proposer: culprits.first.map { found == [$0] } ?? false
@@ -181,7 +185,7 @@ extension Comparison {
         case .sealers:
             seen.nodes.contains { node in
                 blocks(of: node.name).contains {
-                    $0.hash == flag.block && !$0.sealers.isEmpty && $0.sealers.sorted() == found
+                    $0.hash == observed.report.block && !$0.sealers.isEmpty && $0.sealers.sorted() == found
                 }
             }
         case .atLeast(let count): found.count >= count && found.allSatisfy(culprits.contains)

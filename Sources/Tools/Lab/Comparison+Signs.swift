@@ -13,14 +13,14 @@ extension Comparison {
         let signs: Set<FaultSign> = Set(judgment.signs.map(\.sign))
         var used: [Hash32] = []
         var answer: Answer = awaited(by: .everyRanger, from: effect, within: span) { name in
-            if let flag = seen.flags.first(where: { $0.node == name && proofs.contains($0.id) }) {
-                used.append(flag.id)
-                return .at(flag.at)
+            if let observed = seen.faults.first(where: { $0.report.holder == name && proofs.contains($0.report.id) }) {
+                used.append(observed.report.id)
+                return .at(observed.at)
             }
             let sign: Observations.Sign? = seen.signs.first { $0.node == name && signs.contains($0.sign) }
             return sign.map { .at($0.at) } ?? .notYet("\(name) did not detect it; the verdict is \(judgment.verdict)")
         }
-        answer.flags = used.distinct
+        answer.proofIDs = used.distinct
         return answer
     }
 

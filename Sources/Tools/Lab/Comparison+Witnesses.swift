@@ -19,9 +19,9 @@ extension Comparison {
         let sealed: [Height] = seen.nodes.flatMap { view[$0.name].blocks }.filter { $0.at <= end }.map(\.height)
         guard let lowest = sealed.min(), var highest = sealed.max() else { return nil }
         // Honest nodes halt below a proven block, while its signers continue.
-        for flag in seen.flags
-        where flag.isSealed && flag.rollbacks == seen.era(atStep: act.step) && isOfPresentEra(flag) {
-            highest = min(highest, max(flag.height, 1) - 1)
+        for observed in seen.faults
+        where observed.report.isSealed && observed.rollbacks == seen.era(atStep: act.step) && isOfPresentEra(observed) {
+            highest = min(highest, max(observed.report.height, 1) - 1)
         }
         guard highest >= lowest else { return nil }
         let isValidated: Bool = !seen.witnesses(of: highest, after: act, except: culprits).isEmpty
@@ -29,8 +29,8 @@ extension Comparison {
     }
 
     /// Nodes report their old proofs again after a rollback.
-    private func isOfPresentEra(_ flag: Observations.Flag) -> Bool {
-        !seen.flags.contains { $0.id == flag.id && $0.rollbacks < flag.rollbacks }
+    private func isOfPresentEra(_ observed: ObservedFault) -> Bool {
+        !seen.faults.contains { $0.report.id == observed.report.id && $0.rollbacks < observed.rollbacks }
     }
 
     /// The steps whose fault file has an `expect.rule` that is not met so far.

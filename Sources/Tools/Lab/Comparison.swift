@@ -26,17 +26,17 @@ extension Comparison {
         }
         return Finding(
             step: step, expectation: expectation, outcome: answer.outcome, detections: answer.detections,
-            flags: answer.flags, isChecked: answer.isChecked)
+            proofIDs: answer.proofIDs, isChecked: answer.isChecked)
     }
 
     struct Answer {
         var outcome: Finding.Outcome
         var detections: [Finding.Detection] = []
-        var flags: [Hash32] = []
+        var proofIDs: [Hash32] = []
         var isChecked: Bool = true
 
-        init(_ outcome: Finding.Outcome, _ detections: [Finding.Detection] = [], flags: [Hash32] = []) {
-            (self.outcome, self.detections, self.flags) = (outcome, detections, flags)
+        init(_ outcome: Finding.Outcome, _ detections: [Finding.Detection] = [], proofIDs: [Hash32] = []) {
+            (self.outcome, self.detections, self.proofIDs) = (outcome, detections, proofIDs)
         }
     }
 

@@ -74,12 +74,20 @@ extension Assessment {
     private static func proofTime(at node: String, for finding: Finding, _ seen: Observations, _ all: [HeightTiming])
         -> UInt64?
     {
-        let flags: [Observations.Flag] = seen.flags.filter { $0.node == node && finding.flags.contains($0.id) }
-        guard let act = seen.act(of: finding.step), act.fault != nil, act.round ?? 0 == 0, flags.count == 1,
-            let flag = flags.first, flag.height == act.height,
-            seen.flags.first(where: { ($0.node, $0.era, $0.height) == (node, flag.era, flag.height) }) == flag
+        let faults: [ObservedFault] = seen.faults.filter {
+            $0.report.holder == node && finding.proofIDs.contains($0.report.id)
+        }
+        guard let act = seen.act(of: finding.step), act.fault != nil, act.round ?? 0 == 0, faults.count == 1,
+            let observed = faults.first, observed.report.height == act.height,
+            seen.faults.first(where: {
+                ($0.report.holder, $0.report.era, $0.report.height) == (
+                    node, observed.report.era, observed.report.height
+                )
+            }) == observed
         else { return nil }
-        return all.first { $0.key == .init(era: flag.era, height: flag.height) && $0.start != nil }?.rows.first {
+        return all.first {
+            $0.key == .init(era: observed.report.era, height: observed.report.height) && $0.start != nil
+        }?.rows.first {
             $0.node == node
         }?.proof
     }

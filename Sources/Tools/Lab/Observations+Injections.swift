@@ -65,25 +65,25 @@ extension Observations {
         (outcome(of: act)?.unmatchedRules ?? []).map { naming("\($0.path) at \($0.node.short)") }.distinct.sorted()
     }
 
-    /// The flags whose proofs the runner has checked and found valid.
-    package var verifiedFlags: [Flag] {
+    /// The faults whose proofs the runner has checked and found valid.
+    package var verifiedFaults: [ObservedFault] {
         let valid: Set<Hash32> = Set(proofs.filter { $0.refusal == nil }.map(\.id))
-        return flags.filter { valid.contains($0.id) }
+        return faults.filter { valid.contains($0.report.id) }
     }
 
-    /// The sorted names of the validators that the flags accuse.
-    package func guilty(in flags: [Flag]) -> [String] {
-        flags.flatMap(\.guilty).distinct.map { name(of: $0) ?? "\($0)" }.sorted()
+    /// The sorted names of the validators that the faults accuse.
+    package func guilty(in faults: [ObservedFault]) -> [String] {
+        faults.flatMap(\.report.guilty).distinct.map { name(of: $0) ?? "\($0)" }.sorted()
     }
 
-    /// Each validator that a flag accuses, although no order of this run or of another command explains that.
-    public var unexplainedAccusations: [(flag: Flag, accused: Address)] {
+    /// Each validator that a report accuses, although no order of this run or of another command explains that.
+    public var unexplainedAccusations: [(observed: ObservedFault, accused: Address)] {
         let culprits: [Address] = acts.flatMap(\.culprits).compactMap(address)
-        let others: [(flag: Flag, accused: Address)] = flags.flatMap { flag in
-            flag.guilty.filter { !culprits.contains($0) }.map { (flag, $0) }
+        let others: [(observed: ObservedFault, accused: Address)] = faults.flatMap { observed in
+            observed.report.guilty.filter { !culprits.contains($0) }.map { (observed, $0) }
         }
         let orders: [InjectionOutcome] = others.isEmpty ? [] : InjectionOutcome.all(in: records)
-        return others.filter { flag, accused in !orders.contains { $0.excuses(accused, for: flag.summary) } }
+        return others.filter { observed, accused in !orders.contains { $0.excuses(accused, for: observed.report) } }
     }
 }
 
@@ -105,22 +105,5 @@ extension Observations.Act {
     /// An attempt that came too late has the same id, and a lower height.
     public func isMeant(by record: InjectionRecord) -> Bool {
         record.id == injectionID && record.fault == fault && record.height >= earliest
-    }
-}
-
-extension Observations.Flag {
-    public var summary: ProofSummary {
-        var summary: ProofSummary = .init(
-            id: id, kind: FaultProof.Kind.allCases.first { $0.name == kind } ?? .pair, rule: rule, era: era,
-            height: height, block: block, guilty: guilty)
-        summary.isSealed = isSealed
-        return summary
-    }
-
-    public init(_ proof: ProofSummary, heldBy node: String, at time: Duration) {
-        self.init(
-            node: node, at: time, id: proof.id, kind: proof.kind.name, rule: proof.rule, height: proof.height,
-            block: proof.block, guilty: proof.guilty)
-        (era, isSealed) = (proof.era, proof.isSealed)
     }
 }

@@ -41,8 +41,9 @@ extension Observations {
         let refused: [Hash32] = proofs.filter { $0.refusal != nil }.map(\.id)
         var evidence: FaultEvidence = .init()
         evidence.heads = heads
-        evidence.proofs = flags.compactMap { flag in
-            refused.contains(flag.id) ? nil : address(of: flag.node).map { (flag.summary, $0) }
+        evidence.proofs = faults.compactMap { observed in
+            refused.contains(observed.report.id)
+                ? nil : address(of: observed.report.holder).map { (observed.report, $0) }
         }
         let arrivals: [Sign] = signs.filter { $0.sign.notice == .blobArrived }
         evidence.signs = signs.compactMap { seen in

@@ -64,47 +64,6 @@ public struct Observations: Sendable, Hashable {
         }
     }
 
-    /// A fault that a node holds.
-    public struct Flag: Sendable, Hashable {
-        public let node: String
-        public let at: Duration
-        public let id: Hash32
-        public let kind: String
-        public let rule: String
-        public let height: Height
-        public let block: Hash32
-        public let guilty: [Address]
-        public var era: UInt64 = 0
-        public var isSealed: Bool = false
-        /// How many rollbacks of this run came before it was seen.
-        fileprivate(set) var rollbacks: Int = 0
-
-        /// Whether its proof holds two sealed blocks of one height.
-        var showsFork: Bool { kind == "FORK" }
-
-        public init(
-            node: String, at: Duration, id: Hash32, kind: String, rule: String, height: Height, block: Hash32,
-            guilty: [Address]
-        ) {
-            (self.node, self.at, self.id, self.kind, self.rule) = (node, at, id, kind, rule)
-            (self.height, self.block, self.guilty) = (height, block, guilty)
-        }
-    }
-
-    /// The proof of a flag, taken from a node and checked by the runner itself.
-    public struct Proof: Sendable, Hashable {
-        public let id: Hash32
-        public let byteCount: Int
-        /// How long the check took; nil where time is not real.
-        public let verifying: Duration?
-        /// Why it shows nothing; nil if it holds.
-        public let refusal: String?
-
-        public init(id: Hash32, byteCount: Int, verifying: Duration?, refusal: String?) {
-            (self.id, self.byteCount, self.verifying, self.refusal) = (id, byteCount, verifying, refusal)
-        }
-    }
-
     /// A sealed block that a node has.
     public struct Block: Sendable, Hashable {
         public let node: String
@@ -173,7 +132,7 @@ public struct Observations: Sendable, Hashable {
     /// What is read from nodes, each by itself: an oracle that was not asked has nothing to say.
     public enum Oracle: String, Sendable, Hashable, CaseIterable {
         case blocks
-        case flags
+        case faults
         case scores
         case notices
         case memory
@@ -186,8 +145,8 @@ public struct Observations: Sendable, Hashable {
     public internal(set) var revision: UInt64 = 0
     public internal(set) var acts: [Act] = []
     public internal(set) var records: [InjectionRecord] = []
-    public private(set) var flags: [Flag] = []
-    public private(set) var proofs: [Proof] = []
+    public private(set) var faults: [ObservedFault] = []
+    public private(set) var proofs: [ProofCheck] = []
     /// Repetitions that a node dropped before the runner fetched them.
     public var droppedProofs: Set<Hash32> = []
     private(set) var blockLog: BlockLog
@@ -227,7 +186,7 @@ public struct Observations: Sendable, Hashable {
     public func act(of step: Int) -> Act? { acts.first { $0.step == step } }
 }
 
-// Telling. Each keeps what is new and forgets the rest. After a restart, a node's flags, counts and notices are new.
+// Telling. Each keeps what is new and forgets the rest. After a restart, a node's faults, counts and notices are new.
 extension Observations {
     private func isKnown<Entry>(_ entries: [Entry], _ isSame: (Entry) -> Bool) -> Bool {
         entries.contains(where: isSame)
@@ -265,16 +224,23 @@ extension Observations {
         for node in nodes { add(Start(node: node.name, step: step, at: now), to: \.starts) }
     }
 
-    public mutating func tell(_ flag: Flag) {
-        let lifetime = lifetime(of: flag.node)
-        guard !isKnown(flags, { $0.node == flag.node && $0.id == flag.id && lifetime.contains($0.at) }) else { return }
-        var flag: Flag = flag
-        flag.rollbacks = rollbacks.count
-        add(flag, to: \.flags)
+    public mutating func tell(_ observed: ObservedFault) {
+        let lifetime = lifetime(of: observed.report.holder)
+        guard
+            !isKnown(
+                faults,
+                {
+                    $0.report.holder == observed.report.holder && $0.report.id == observed.report.id
+                        && lifetime.contains($0.at)
+                })
+        else { return }
+        var observed: ObservedFault = observed
+        observed.rollbacks = rollbacks.count
+        add(observed, to: \.faults)
         if acts.contains(where: { !$0.isConfirmed }) { followInjections() }
     }
 
-    public mutating func tell(_ proof: Proof) {
+    public mutating func tell(_ proof: ProofCheck) {
         guard !isKnown(proofs, { $0.id == proof.id }) else { return }
         add(proof, to: \.proofs)
     }

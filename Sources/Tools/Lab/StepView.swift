@@ -1,3 +1,5 @@
+import FaultProofs
+import Incidents
 import Primitives
 
 /// The observations that the expectations of one step may use: those of its era, since its fault was injected.
@@ -36,11 +38,12 @@ struct StepView {
 
     /// Nodes report their old proofs again after a rollback, and may prove an old fork only then.
     private var provenFork: Fork? {
-        let forks: [Observations.Flag] = seen.flags.filter(\.showsFork)
-        return forks.first { flag in
-            flag.rollbacks == era && !forks.contains { $0.rollbacks < era && $0.era == flag.era }
-                && (era == 0 || flag.era >= era || StepView(seen, era: era - 1).rivalBlock?.height != flag.height)
-        }.map { ($0.height, $0.at) }
+        let forks: [ObservedFault] = seen.faults.filter { $0.report.kind == .fork }
+        return forks.first { observed in
+            observed.rollbacks == era && !forks.contains { $0.rollbacks < era && $0.report.era == observed.report.era }
+                && (era == 0 || observed.report.era >= era
+                    || StepView(seen, era: era - 1).rivalBlock?.height != observed.report.height)
+        }.map { ($0.report.height, $0.at) }
     }
 }
 

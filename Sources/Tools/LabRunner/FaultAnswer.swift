@@ -1,5 +1,6 @@
 internal import Configuration
 public import FaultCatalog
+internal import FaultProofs
 internal import Forgery
 public import Incidents
 public import JSON
@@ -32,7 +33,7 @@ public struct FaultAnswer: Sendable {
     private let convictedEarlier: [String]
     private let outcome: InjectionOutcome?
     /// The verified proofs about what it has sent, whether or not they were expected.
-    private let ownFlags: [Observations.Flag]
+    private let ownFaults: [ObservedFault]
     /// By name, the nodes that those convict.
     private let accused: [String]
     /// How it shows where there is no proof.
@@ -68,13 +69,15 @@ public struct FaultAnswer: Sendable {
         let outcome: InjectionOutcome? = judgment?.outcome
         verdict = judgment?.verdict ?? .armed
         (self.outcome, height) = (outcome, act?.height ?? scheduled.height)
-        let verified: [Observations.Flag] = seen.verifiedFlags
-        ownFlags = verified.filter { flag in judgment?.proofs.contains { $0.proof.id == flag.id } == true }
-        let earlier: [Observations.Flag] = (outcome?.missedAttempts ?? []).flatMap { attempt in
-            verified.filter { attempt.covers($0.summary) }
+        let verified: [ObservedFault] = seen.verifiedFaults
+        ownFaults = verified.filter { observed in
+            judgment?.proofs.contains { $0.proof.id == observed.report.id } == true
         }
-        convicted = seen.guilty(in: ownFlags + earlier)
-        (accused, convictedEarlier) = (seen.guilty(in: ownFlags), seen.guilty(in: earlier))
+        let earlier: [ObservedFault] = (outcome?.missedAttempts ?? []).flatMap { attempt in
+            verified.filter { attempt.covers($0.report) }
+        }
+        convicted = seen.guilty(in: ownFaults + earlier)
+        (accused, convictedEarlier) = (seen.guilty(in: ownFaults), seen.guilty(in: earlier))
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (self.judgment, mayBeHarmless) = (judgment, trial.mayBeHarmless)
         isWitnessed = trial.isWitnessed(seen, rangers: rangers)
@@ -132,9 +135,9 @@ public struct FaultAnswer: Sendable {
     ///
     /// - Returns: A line for people, or nil if there is nothing to say.
     package mutating func askForForgery(in network: any NetworkView) async -> String? {
-        guard !isInterrupted, let proof = ownFlags.first(where: \.isSealed) else { return nil }
+        guard !isInterrupted, let proof = ownFaults.first(where: \.report.isSealed)?.report else { return nil }
         forgery = await FaultLab(network).forgery(
-            behind: proof.id, signedBy: ownFlags.flatMap(\.guilty), within: Self.forgeryTimeout)?.state
+            behind: proof.id, signedBy: ownFaults.flatMap(\.report.guilty), within: Self.forgeryTimeout)?.state
         return forgery.map { Reports.explanation([$0.summary], network)[0] }
     }
 
@@ -174,7 +177,7 @@ public struct FaultAnswer: Sendable {
         for proof in assessment.proofs {
             let check = proof.verifying.map { ", verified in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
             lines.append(
-                "Proof: \(Reports.proofName(kind: proof.kind, rule: proof.rule)), \(proof.byteCount.counted("byte"))\(check ?? "")."
+                "Proof: \(Reports.proofName(kind: proof.report.kind.name, rule: proof.report.rule)), \(proof.byteCount.counted("byte"))\(check ?? "")."
             )
         }
         if let first = assessment.proofs.first {
@@ -240,7 +243,8 @@ public struct FaultAnswer: Sendable {
         case .harmless: return ["The edit was harmless: block \(height) is valid, so there was nothing to detect."]
         case .observed, .unavailable: return ["The fault was detected, but not within \(patience.text)."]
         case .proven, .provenOtherwise:
-            let proofs: [String] = ownFlags.map { Reports.proofName(kind: $0.kind, rule: $0.rule) }.distinct
+            let proofs: [String] = ownFaults.map { Reports.proofName(kind: $0.report.kind.name, rule: $0.report.rule) }
+                .distinct
             let wanted: String = outcome?.injection.expectedRule.map { "; the fault file expects \($0)" } ?? ""
             return [
                 "The fault was proven, but not as expected within \(patience.text): \(proofs.enumeration) against "

@@ -117,7 +117,7 @@ public struct FaultTrial: Sendable {
         in network: any NetworkView, _ notebook: LabNotebook
     ) async throws(TestnetError) -> FaultLab.Scheduled {
         // What was there before must be known, or it would be taken for what comes of the fault.
-        let oracles: [Observations.Oracle] = [.flags, .notices] + (needsCounts ? [.scores] : [])
+        let oracles: [Observations.Oracle] = [.faults, .notices] + (needsCounts ? [.scores] : [])
         await wait(notebook, atMost: Self.readingDeadline) { seen in
             seen.nodes.allSatisfy { node in
                 oracles.allSatisfy { oracle in
@@ -159,12 +159,12 @@ public struct FaultTrial: Sendable {
             let findings = findings(ofStep: 0, of: scenario, seen, observers: observers[0])
             // One rejection ends a round, so other validators may never see the fault.
             let isRejected: Bool =
-                scenario.level != .availability && findings.contains { !$0.detections.isEmpty && $0.flags.isEmpty }
+                scenario.level != .availability && findings.contains { !$0.detections.isEmpty && $0.proofIDs.isEmpty }
                 && !needsCounts && seen.nodes.allSatisfy { !$0.isRanger || !observers[0].contains($0.name) }
                 && order.fault.row.observers != .everyNode
             // A sign of the fault may come before the accusation that its file forbids.
             let awaitsAccusation: Bool =
-                order.custom?.expectedRule == "none" && seen.flags.isEmpty
+                order.custom?.expectedRule == "none" && seen.faults.isEmpty
                 && seen.act(of: 0)?.effect.map { seen.now < $0 + patience } == true
             guard awaitsAccusation || !isRejected && findings.contains(where: \.isOpen) else { return true }
             let isDown = !seen.nodes.contains { network.exists($0.name) }

@@ -1,6 +1,8 @@
 internal import ChainClient
 internal import Configuration
 internal import FaultCatalog
+internal import FaultProofs
+internal import Incidents
 public import JSON
 public import Lab
 internal import Launcher
@@ -85,7 +87,7 @@ public struct LabReport: Sendable {
         let proofs = assessment?.proofs ?? []
         var kinds: [String] = []
         for proof in proofs {
-            let kind = proof.kind == "PAIR" ? "PAIR \(proof.rule)" : proof.kind
+            let kind = proof.report.kind == .pair ? proof.report.code : proof.report.kind.name
             if !kinds.contains(kind) { kinds.append(kind) }
         }
         let verifying = proofs.compactMap(\.verifying).max()
@@ -151,9 +153,9 @@ public struct LabReport: Sendable {
         ]
     }
 
-    static func json(_ proof: Assessment.ShownProof) -> JSONValue {
+    static func json(_ proof: ProofCheck) -> JSONValue {
         [
-            "id": .string(proof.id.hex), "kind": .string(proof.kind), "rule": .string(proof.rule),
+            "id": .string(proof.id.hex), "kind": .string(proof.report.kind.name), "rule": .string(proof.report.rule),
             "bytes": .integer(Int64(proof.byteCount)),
             "verifyMicroseconds": proof.verifying.map { .integer(Int64($0.inSeconds * 1e6)) } ?? .null,
         ]

@@ -170,7 +170,7 @@ struct LabWatch: Sendable {
         return known
     }
 
-    // MARK: Blocks and flags
+    // MARK: Blocks and faults
 
     private func readChain(_ node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError) {
         let (height, newFaults) = (EthAPI.blockNumber(), RangerAPI.faults(known.faults, nil))
@@ -202,9 +202,9 @@ struct LabWatch: Sendable {
             // A node that has just come back is told old ones again.
             for fault in faults where fault.height > known.past {
                 if let first = known.era, fault.era < first { continue }
-                seen.tell(Observations.Flag(ProofSummary(fault), heldBy: node.name, at: seen.now))
+                seen.tell(ObservedFault(fault, heldBy: node.name, at: seen.now))
             }
-            seen.tellReading(of: .flags, at: node.name)
+            seen.tellReading(of: .faults, at: node.name)
         }
     }
 

@@ -5,8 +5,8 @@ internal import Configuration
 public import FaultCatalog
 internal import FaultProofs
 package import IncidentClient
-internal import Incidents
-public import JSON
+public import Incidents
+internal import JSON
 package import Misconduct
 package import NodeAPI
 public import Primitives
@@ -137,7 +137,7 @@ public struct FaultLab: Sendable {
     /// The faults that any running node knows, once all have finished checking what they have received.
     ///
     /// - Throws: If the absence of a fault would mean nothing: no ranger is running, or a node lags or does not respond.
-    public func checkedFlags() async throws(TestnetError) -> [Flag] {
+    public func checkedFaults() async throws(TestnetError) -> [FaultReport] {
         func inconclusive(_ reason: String) -> TestnetError {
             .operation("cannot check for faults", reason: "\(reason); see \(network.command("status"))")
         }
@@ -157,129 +157,63 @@ public struct FaultLab: Sendable {
             guard await poll.next() else { throw inconclusive(reason) }
         }
         // Who has said that it was a drill has done nothing wrong.
-        return try await flags(requiringValidators: true).filter { !$0.isDrill }
+        return try await faults(requiringValidators: true).filter { !$0.isDrill }
     }
 
-    /// One fault as one ranger recorded it.
-    public struct Flag: Sendable {
-        public let ranger: String
-        package let fault: FaultReport
-
-        package init(ranger: String, fault: FaultReport) { (self.ranger, self.fault) = (ranger, fault) }
-
-        public var id: Hash32 { fault.id }
-        public var height: Height { fault.height }
-
-        /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
-        package func covers(_ other: Flag) -> Bool {
-            height == other.height && fault.era == other.fault.era && isDrill == other.isDrill
-                && fault.isReplaced == other.fault.isReplaced
-                && (fault.kind == other.fault.kind
-                    || fault.block == other.fault.block && fault.kind != .pair
-                        && (other.fault.kind != .pair || fault.isSealed != false))
-                && Set(fault.guilty).isSuperset(of: other.fault.guilty)
-        }
-
-        /// The same flag, which counts as injected if another node says so. A culprit knows more than a bystander.
-        package func marked(by others: [Flag]) -> Flag {
-            guard others.contains(where: { $0.fault.isInjected == true && $0.covers(self) }) else { return self }
-            var report: FaultReport = fault
-            report.isInjected = true
-            return Flag(ranger: ranger, fault: report)
-        }
-
-        /// A round change can name only one of two commits, so after a double commit it also proves amnesia.
-        package func follows(from cause: Flag) -> Bool {
-            fault.rule == Contradiction.amnesia.rawValue && cause.covers(self)
-                && FaultKind.doubleCommit.proofs.contains {
-                    $0.fits(kind: cause.fault.kind.name, rule: cause.fault.rule)
-                }
-        }
-
-        /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
-        public func json(_ name: (String) -> String) -> JSONValue {
-            FaultReport.listedFormat.write(fault)
-                .setting(["ranger": .string(ranger), "guiltyNames": .texts(fault.guilty.map { name($0.hex) })])
-        }
-
-        /// Whether the block was wrong on purpose, and its author has said so.
-        public var isDrill: Bool { fault.isDrill == true }
-
-        /// Whether a rollback has undone the fault, so that nobody is slashed for it.
-        package var isUndone: Bool { fault.isUndone == true }
-
-        /// Whether a recovery or a rollback has discarded its height.
-        var isDiscarded: Bool { fault.isDiscarded == true || isUndone }
-
-        /// Faults that halt the chain rank highest, then the latest ones, and at one height the most severe.
-        var rank: [UInt64] {
-            let severity: UInt64 = fault.kind == .fork ? 2 : fault.isSealed == true ? 1 : 0
-            return [severity > 0 && !isDiscarded ? 1 : 0, fault.era, height, severity, UInt64(fault.guilty.count)]
-        }
-
-        /// One line for people: who did what.
-        package var summary: String {
-            let undone: String = fault.isReplaced == true ? "On a replaced chain: " : "Undone by a rollback: "
-            return (isDrill ? "A drill: " : isUndone ? undone : isDiscarded ? "Recovered: " : "")
-                + fault.summary
-        }
-    }
-
-    /// What every observer has flagged, in their order, followed by the faults that only validators know.
+    /// What every observer has proven, in their order, followed by the faults that only validators know.
     ///
     /// - Parameter requiringValidators: Whether a validator that does not respond is an error too.
     /// - Throws: `.unanswered` if an observer does not answer, and if there is none.
-    public func flags(requiringValidators: Bool = false) async throws(TestnetError) -> [Flag] {
+    public func faults(requiringValidators: Bool = false) async throws(TestnetError) -> [FaultReport] {
         let observers = observers
         guard !observers.isEmpty else { throw network.unavailable() }
         let validators: [NodeRecord] = network.record.council.filter {
             network.presence(of: $0) == .running && !observers.contains($0)
         }
-        let others: [Flag] = try await together(validators) { node throws(TestnetError) -> [Flag] in
-            do throws(TestnetError) { return try await flags(of: node) } catch {
+        let others: [FaultReport] = try await together(validators) { node throws(TestnetError) -> [FaultReport] in
+            do throws(TestnetError) { return try await faults(of: node) } catch {
                 if requiringValidators { throw error }
                 // A proof that does not hold is not the same as silence.
                 if case .chain = error { throw error }
                 return []
             }
         }.flatMap(\.self)
-        let own: [Flag] = try await together(observers) { node throws(TestnetError) in try await flags(of: node) }
-            .flatMap(\.self)
-        let injected: [Flag] = (own + others).filter { $0.fault.isInjected == true }
-        return (own + others.filter { other in !own.contains { $0.covers(other) } }).map {
-            $0.fault.isInjected == true ? $0 : $0.marked(by: injected)
+        let own: [FaultReport] = try await together(observers) { node throws(TestnetError) in try await faults(of: node)
         }
+        .flatMap(\.self)
+        let injected: [FaultReport] = (own + others).filter(\.isInjected)
+        return (own + others.filter { other in !own.contains { $0.covers(other) } }).map { $0.marked(by: injected) }
     }
 
-    private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
+    private func faults(of node: NodeRecord) async throws(TestnetError) -> [FaultReport] {
         let reports: [FaultReport] = try await ask(node) { client throws(RPCClientError) in
             try await client.provenFaults()
         }
         return try await onChain { () throws(ChainError) in
             try await verifier.verified(reports, from: network.client(node))
         }
-        .map { Flag(ranger: node.name, fault: $0) }
+        .map { $0.held(by: node.name) }
     }
 
     /// What the fault means whose id begins with `id`, or the first in rank, in lines for people, from a ranger that has
     /// it.
     package func explanation(_ id: String?) async throws(TestnetError) -> (id: Hash32, answer: ExplanationReport) {
-        let flags = try await flags()
-        guard let wanted = id ?? flags.filter({ !$0.isDrill }).ranked.first?.id.hex else {
+        let reports: [FaultReport] = try await faults()
+        guard let wanted = id ?? reports.filter({ !$0.isDrill }).ranked.first?.id.hex else {
             throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
         }
-        let match = try match(wanted, among: flags)
-        let block: Hash32? = flags.first { $0.id == match }?.fault.block
-        let signers: [Address] = flags.filter { $0.fault.block == block }.flatMap(\.fault.guilty)
+        let match = try match(wanted, among: reports)
+        let block: Hash32? = reports.first { $0.id == match }?.block
+        let signers: [Address] = reports.filter { $0.block == block }.flatMap(\.guilty)
         let witness: NodeRecord? = await forgery(behind: match, signedBy: signers)?.node
         if let witness, let answer = try await call(RangerAPI.explainFault(match), on: [witness])[0], answer.hasForgery
         {
             return (match, answer)
         }
         var answers: [ExplanationReport] = []
-        let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
+        let holders: [String] = reports.filter { $0.id == match }.map(\.holder)
         // A validator may have built the proof, and then only that one has the access list.
-        let needsList: Bool = flags.contains { $0.id == match && $0.fault.rule == "accessListRoot" }
+        let needsList: Bool = reports.contains { $0.id == match && $0.rule == "accessListRoot" }
         for node in network.record.nodes
         where holders.contains(node.name) || needsList && network.presence(of: node) == .running {
             // A signer could invent what it has forged.
@@ -295,32 +229,37 @@ public struct FaultLab: Sendable {
 
     /// What shows the fault whose id begins with `id` to whoever knows the genesis: a file for `verify-fault`.
     public func evidence(_ id: String) async throws(TestnetError) -> (id: Hash32, evidence: Bytes) {
-        let flags = try await flags()
-        let match = try match(id, among: flags)
-        for flag in flags where flag.id == match {
-            let fault: FaultReport? = try await ask(network.record.node(flag.ranger)) { client throws(RPCClientError) in
+        let reports: [FaultReport] = try await faults()
+        let match = try match(id, among: reports)
+        for report in reports where report.id == match {
+            let fault: FaultReport? = try await ask(network.record.node(report.holder)) {
+                client throws(RPCClientError) in
                 try await client.faultWithProof(match)
             }
             guard let evidence = fault?.evidence else { continue }
             guard network.launched == nil else { return (match, evidence) }
             do {
-                if flag.fault.states(try await verifier.fault(provenBy: evidence).fault) { return (match, evidence) }
+                _ = try await report.confirmed(by: verifier.fault(provenBy: evidence).fault)
+                return (match, evidence)
+            } catch is ReportMismatch {
+                continue
             } catch { throw .operation("cannot save fault \(match)", reason: error.readableDescription) }
         }
         throw .operation("cannot save fault \(match)", reason: "no ranger returned its proof")
     }
 
     /// The one id that begins so.
-    private func match(_ id: String, among flags: [Flag]) throws(TestnetError) -> Hash32 {
+    private func match(_ id: String, among reports: [FaultReport]) throws(TestnetError) -> Hash32 {
         let wanted = id.lowercased()
-        let matches = Set(flags.map(\.id).filter { $0.hex.hasPrefix(wanted) || $0.hex.dropFirst(2).hasPrefix(wanted) })
+        let matches = Set(
+            reports.map(\.id).filter { $0.hex.hasPrefix(wanted) || $0.hex.dropFirst(2).hasPrefix(wanted) })
         guard matches.count == 1, let match = matches.first, !wanted.isEmpty else {
-            guard !flags.isEmpty else {
+            guard !reports.isEmpty else {
                 throw .operation(
                     "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).listing)")
             }
             // So much of each as tells it from the others.
-            let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).map(\.hex).sorted().map {
+            let known = (matches.isEmpty ? Set(reports.map(\.id)) : matches).map(\.hex).sorted().map {
                 $0.prefix(wanted.count + 10)
             }
             throw .operation(
@@ -343,8 +282,4 @@ public struct FaultLab: Sendable {
             throw .disobeyed(node, error)
         }
     }
-}
-
-extension [FaultLab.Flag] {
-    var ranked: [FaultLab.Flag] { sorted { $1.rank.lexicographicallyPrecedes($0.rank) } }
 }

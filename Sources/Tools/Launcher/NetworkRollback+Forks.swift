@@ -16,10 +16,8 @@ extension NetworkRollback {
     }
 
     /// The proofs against sealed blocks of the present era. The report of a fork names only those who sealed both branches.
-    func invalidBlocks() async throws(TestnetError) -> [FaultLab.Flag] {
-        try await FaultLab(network).flags().filter {
-            $0.fault.isSealed == true && !$0.isDiscarded && ![.fork, .pair].contains($0.fault.kind)
-        }
+    func invalidBlocks() async throws(TestnetError) -> [FaultReport] {
+        try await FaultLab(network).faults().filter(\.refutesSealedBlock)
     }
 
     /// The last block that stays if this node's branch is preferred.

@@ -66,8 +66,8 @@ public struct NetworkRollback: Sendable {
         }
         if diagnosis.stop?.witness.status?.stopped == nil { try requireWitness(diagnosis, ignoring: lost) }
         guard let (stop, witness) = diagnosis.stop else { return nil }
-        let invalid: [FaultLab.Flag] = stop.cause == .fork ? try await invalidBlocks() : []
-        let signers: [Address] = (stop.signers + invalid.flatMap(\.fault.guilty)).distinct
+        let invalid: [FaultReport] = stop.cause == .fork ? try await invalidBlocks() : []
+        let signers: [Address] = (stop.signers + invalid.flatMap(\.guilty)).distinct
         return Fault(
             reason: stop.reason + (invalid.map(\.height).min().map { ", and block \($0) is proven invalid" } ?? ""),
             lastGood: stop.lastGoodHeight, signers: network.record.validators(signers),
@@ -117,16 +117,16 @@ public struct NetworkRollback: Sendable {
     /// The lowest block of the chain that a proof shows to be invalid. Its signers keep it, and the honest may be lost.
     private func firstRefutedBlock() async throws(TestnetError) -> Height? {
         let kinds: [FaultProof.Kind] = [.header, .body, .execution]
-        let flags: [FaultLab.Flag] = try await FaultLab(network).flags()
+        let reports: [FaultReport] = try await FaultLab(network).faults()
         let chain: ChainClient = network.chainClient()
-        for flag in flags.sorted(by: { $0.height < $1.height })
-        where !flag.isDiscarded && kinds.contains(flag.fault.kind) {
+        for report in reports.sorted(by: { $0.height < $1.height })
+        where !report.isDiscarded && kinds.contains(report.kind) {
             let hash: Hash32? = try await onChain { () throws(ChainError) in
-                try await chain.summary(of: .height(flag.height))?.hash
+                try await chain.summary(of: .height(report.height))?.hash
             }
-            guard hash == flag.fault.block else { continue }
-            Console.complain("block \(flag.height) is proven to be invalid, so it is not kept\n")
-            return flag.height
+            guard hash == report.block else { continue }
+            Console.complain("block \(report.height) is proven to be invalid, so it is not kept\n")
+            return report.height
         }
         return nil
     }
@@ -156,9 +156,9 @@ public struct NetworkRollback: Sendable {
             within: Self.proofDeadline, orSay: "no proof convicts \(unproven.map(\.name).enumeration)",
             "ask through another node, or run \(network.command("recover --keep-validators"))"
         ) { () throws(TestnetError) in
-            let proven: [Address] = try await lab.flags()
+            let proven: [Address] = try await lab.faults()
                 .filter { $0.height > fault.lastGood && !$0.isDiscarded }
-                .filter { $0.fault.isSealed != false || fault.isFork && $0.fault.kind == .pair }.flatMap(\.fault.guilty)
+                .filter { $0.isSealed || fault.isFork && $0.kind == .pair }.flatMap(\.guilty)
             unproven.removeAll { proven.contains($0.address) }
             return unproven.isEmpty
         }

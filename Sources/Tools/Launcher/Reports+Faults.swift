@@ -2,15 +2,15 @@ import Configuration
 internal import FaultCatalog
 internal import FaultProofs
 package import Incidents
-internal import JSON
+package import JSON
 package import NodeAPI
 internal import Primitives
 
 // What commands print of faults.
 extension Reports {
     /// One line for each incident, with the id that `faults show` takes. The unresolved one comes first.
-    package static func flags(
-        _ flags: [FaultLab.Flag], of injections: [InjectionOutcome], _ network: any NetworkView
+    package static func faults(
+        _ reports: [FaultReport], of injections: [InjectionOutcome], _ network: any NetworkView
     ) -> [String] {
         let observers = FaultLab(network).observers
         let isUnguarded = !observers.contains { $0.role == .ranger }
@@ -20,33 +20,33 @@ extension Reports {
                 "No ranger \(network.absence(of: network.record.rangers)), so this list comes from the validators. They do not prove every "
                     + "invalid block; \(network.command("logs")) shows the blocks that they reject."
             ] : []
-        guard !flags.isEmpty else {
+        guard !reports.isEmpty else {
             return ["No fault is known to \(observers.map(\.name).enumeration)."] + caution
         }
         var table = Table("ID", "KNOWN TO", "PROOF", "FAULT")
-        let incidents: [[FaultLab.Flag]] = incidents(flags, of: injections)
+        let incidents: [[FaultReport]] = incidents(reports, of: injections)
         for proofs in incidents {
-            let flag: FaultLab.Flag = proofs[0]
+            let report: FaultReport = proofs[0]
             let rangers: [String] = network.record.nodes.map(\.name).filter { name in
-                proofs.contains { $0.ranger == name && $0.covers(flag) }
+                proofs.contains { $0.holder == name && $0.covers(report) }
             }
 
             table.add(
-                String(flag.id.hex.prefix(10)), rangers.joined(separator: ", "),
-                WatchFrame.cut(flag.proofName, 60),
+                String(report.id.hex.prefix(10)), rangers.joined(separator: ", "),
+                WatchFrame.cut(report.proofName, 60),
                 WatchFrame.cut(network.record.nodes.naming(text(ofIncident: proofs)), 400))
         }
         let command: String = network.command("faults show \(incidents[0][0].id.hex.prefix(10))")
         return table.lines + ["", "\(command) explains \(incidents.count == 1 ? "it" : "the first one")."] + caution
     }
 
-    static func text(ofIncident proofs: [FaultLab.Flag]) -> String {
+    static func text(ofIncident proofs: [FaultReport]) -> String {
         let others: [Height] = proofs.map(\.height).distinct.filter { $0 != proofs[0].height }.sorted()
-        guard let first = others.first else { return proofs[0].summary }
+        guard let first = others.first else { return proofs[0].labeledHeadline }
         let heights: String =
             others.count > listedHeightsMax
             ? "\(others.count.grouped) other heights from \(first) on" : others.map { "\($0)" }.enumeration
-        return "\(proofs[0].summary) (also proven at \(heights))"
+        return "\(proofs[0].labeledHeadline) (also proven at \(heights))"
     }
 
     private static let listedHeightsMax: Int = 8
@@ -63,32 +63,31 @@ extension Reports {
     /// Each has its most severe proof first. The conflicting votes of a fork belong to the fork.
     ///
     /// Nodes keep the records of only a few turns of an injection, so a long series of one fault is one incident too.
-    static func incidents(_ flags: [FaultLab.Flag], of injections: [InjectionOutcome]) -> [[FaultLab.Flag]] {
-        var incidents: [[FaultLab.Flag]] = []
+    static func incidents(_ reports: [FaultReport], of injections: [InjectionOutcome]) -> [[FaultReport]] {
+        var incidents: [[FaultReport]] = []
         let turns: [[InjectionOutcome]] = injections.map(\.turns)
         var causes: [Hash32: Int] = [:]
-        for flag in flags where causes[flag.id] == nil {
-            guard let proof = flag.proof else { continue }
-            causes[flag.id] = turns.firstIndex { $0.contains { $0.covers(proof) && !$0.culprits.isEmpty } }
+        for report in reports where causes[report.id] == nil && !report.isDrill {
+            causes[report.id] = turns.firstIndex { $0.contains { $0.covers(report) && !$0.culprits.isEmpty } }
         }
-        let isLasting: [FaultSeries: Bool] = Dictionary(grouping: flags, by: FaultSeries.init).mapValues {
-            $0[0].fault.isSealed == false && Set($0.map(\.height)).count > listedHeightsMax
+        let isLasting: [FaultSeries: Bool] = Dictionary(grouping: reports, by: FaultSeries.init).mapValues {
+            !$0[0].isSealed && Set($0.map(\.height)).count > listedHeightsMax
         }
         var lasting: [FaultSeries: Int] = [:]
-        for flag in flags.ranked {
-            let series: FaultSeries = .init(flag)
+        for report in reports.ranked {
+            let series: FaultSeries = .init(report)
             let index: Int? =
                 lasting[series]
                 ?? incidents.lastIndex { proofs in
-                    let first: FaultLab.Flag = proofs[0]
-                    if let cause = causes[flag.id], cause == causes[first.id] { return true }
-                    return first.covers(flag)
-                        || first.fault.kind == .fork && flag.fault.kind == .pair && first.height == flag.height
-                            && first.fault.era == flag.fault.era
+                    let first: FaultReport = proofs[0]
+                    if let cause = causes[report.id], cause == causes[first.id] { return true }
+                    return first.covers(report)
+                        || first.kind == .fork && report.kind == .pair && first.height == report.height
+                            && first.era == report.era
                 }
-            if let index { incidents[index].append(flag) } else { incidents.append([flag]) }
+            if let index { incidents[index].append(report) } else { incidents.append([report]) }
             if isLasting[series] == true, case let place = index ?? incidents.count - 1,
-                incidents[place][0].fault.isSealed == false
+                !incidents[place][0].isSealed
             {
                 lasting[series] = place
             }
@@ -122,14 +121,13 @@ extension Reports {
     public static let levels: [String] = FaultLevel.injectable.map { "\($0.rawValue)  \($0.name): \($0.summary)" }
 }
 
-extension FaultLab.Flag {
-    var proofName: String { Reports.proofName(kind: fault.kind.name, rule: fault.rule) }
+extension FaultReport {
+    var proofName: String { Reports.proofName(kind: kind.name, rule: rule) }
 
-    fileprivate var proof: ProofSummary? {
-        guard !isDrill else { return nil }
-        var proof: ProofSummary = .init(fault)
-        proof.isDiscarded = isDiscarded
-        return proof
+    /// For `faults --json`: counts are plain numbers, and the holder and the guilty have their names.
+    package func listedJSON(_ name: (String) -> String) -> JSONValue {
+        Self.listedFormat.write(self)
+            .setting(["ranger": .string(holder), "guiltyNames": .texts(guilty.map { name($0.hex) })])
     }
 }
 
@@ -137,11 +135,11 @@ extension FaultLab.Flag {
 private struct FaultSeries: Hashable {
     let rule: String
     let guilty: [Address]
-    let isSealed: Bool?
+    let isSealed: Bool
     let isDrill, isDiscarded: Bool
 
-    init(_ flag: FaultLab.Flag) {
-        (rule, guilty, isSealed) = (flag.fault.rule, flag.fault.guilty, flag.fault.isSealed)
-        (isDrill, isDiscarded) = (flag.isDrill, flag.isDiscarded)
+    init(_ report: FaultReport) {
+        (rule, guilty, isSealed) = (report.rule, report.guilty, report.isSealed)
+        (isDrill, isDiscarded) = (report.isDrill, report.isDiscarded)
     }
 }

@@ -24,7 +24,7 @@ public struct Watch: Sendable {
     private func show() async {
         let canvas = System.terminalSize() == nil ? nil : Canvas()
         canvas?.open()
-        var flags = FlagFollower(network)
+        var follower = FaultFollower(network)
         var console = ConsoleFollower()
         var lineMode = LineMode()
         var isFirst = true
@@ -32,18 +32,18 @@ public struct Watch: Sendable {
             var surveyor: Surveyor = await network.refreshedSurveyor()
             surveyor.timeout = .seconds(1)
             let status: NetworkStatus = await NetworkStatus(of: network, asking: surveyor)
-            let fresh = await flags.follow(status.nodes)
+            let fresh = await follower.follow(status.nodes)
             let messages = await console.follow(status.nodes, of: network)
             let frame = WatchFrame(
                 record: network.record, status: status, text: network.pastable(status.diagnosis.text),
-                incidents: flags.incidents, consoleLines: console.recent)
+                incidents: follower.incidents, consoleLines: console.recent)
             if let canvas {
                 let size = System.terminalSize() ?? (columns: 100, rows: 40)
                 canvas.draw(frame.lines(columns: size.columns, rows: size.rows))
             } else {
                 for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) + messages { Console.print(line) }
                 if isFirst, !fresh.isEmpty {
-                    let count = flags.incidents.count
+                    let count = follower.incidents.count
                     Console.print("\(count.counted("earlier fault")); see \(network.command("faults")).")
                 }
             }
@@ -54,37 +54,37 @@ public struct Watch: Sendable {
 }
 
 /// Reads a ranger's list of faults whenever its count has changed, or the chain was rolled back.
-struct FlagFollower {
+struct FaultFollower {
     private let lab: FaultLab
     private var counts: [String: Int] = [:]
     private var seen: [String: Set<Hash32>] = [:]
     /// What `faults` lists.
-    private(set) var incidents: [[FaultLab.Flag]] = []
+    private(set) var incidents: [[FaultReport]] = []
     private var rollbacks: [UInt64] = []
 
     init(_ network: any NetworkView) {
         lab = FaultLab(network)
     }
 
-    /// The flags that are new since the last call.
-    mutating func follow(_ statuses: [NodeStatus]) async -> [FaultLab.Flag] {
+    /// The reports that are new since the last call.
+    mutating func follow(_ statuses: [NodeStatus]) async -> [FaultReport] {
         var latest = counts
         for status in statuses { latest[status.node.name] = status.ranger?.faultCount ?? latest[status.node.name] }
         let rolledBack: [UInt64] = statuses.compactMap(\.surveyed.status?.era)
         guard latest != counts || rolledBack != rollbacks else { return [] }
         // What cannot be read now is asked for again.
-        guard let (flags, injections) = try? await (lab.flags(), lab.inquiry().outcomes()) else {
+        guard let (reports, injections) = try? await (lab.faults(), lab.inquiry().outcomes()) else {
             return []
         }
-        (counts, rollbacks, incidents) = (latest, rolledBack, Reports.incidents(flags, of: injections))
-        let fresh: [FaultLab.Flag] = flags.filter { seen[$0.ranger]?.contains($0.id) != true }
-        seen.merge(Dictionary(grouping: flags, by: \.ranger).mapValues { Set($0.map(\.id)) }) { $1 }
+        (counts, rollbacks, incidents) = (latest, rolledBack, Reports.incidents(reports, of: injections))
+        let fresh: [FaultReport] = reports.filter { seen[$0.holder]?.contains($0.id) != true }
+        seen.merge(Dictionary(grouping: reports, by: \.holder).mapValues { Set($0.map(\.id)) }) { $1 }
         return fresh
     }
 }
 
 /// What to print where no terminal is: a line for each new head, each change of a node's state or of the chain's, and
-/// each flag.
+/// each fault.
 struct LineMode {
     private var head: Height?
     private var states: [String: String] = [:]
@@ -92,7 +92,7 @@ struct LineMode {
     private var goesOn = true
     private var observations: [HealthFinding] = []
 
-    mutating func lines(_ frame: WatchFrame, fresh: [FaultLab.Flag]) -> [String] {
+    mutating func lines(_ frame: WatchFrame, fresh: [FaultReport]) -> [String] {
         var lines: [String] = []
         let diagnosis: Diagnosis = frame.status.diagnosis
         for status in frame.status.nodes {
@@ -112,7 +112,7 @@ struct LineMode {
             lines.append("\(new.subject): \(new.message)")
         }
         observations = current
-        return lines + fresh.map { "FLAG \(frame.flagLine($0))" }
+        return lines + fresh.map { "FLAG \(frame.faultLine($0))" }
     }
 }
 

@@ -15,7 +15,7 @@ package struct WatchFrame {
     /// That of the diagnosis.
     let text: String
     /// As `faults` lists them.
-    let incidents: [[FaultLab.Flag]]
+    let incidents: [[FaultReport]]
     /// The latest console.log lines, oldest first. They fill the rows that everything else leaves.
     var consoleLines: [String] = []
 
@@ -53,8 +53,8 @@ package struct WatchFrame {
             + (reason.map { "; \($0)" } ?? "")
     }
 
-    func flagLine(_ flag: FaultLab.Flag) -> String {
-        "\(flag.ranger)  \(record.nodes.naming(flag.summary)) : \(flag.proofName)"
+    func faultLine(_ report: FaultReport) -> String {
+        "\(report.holder)  \(record.nodes.naming(report.labeledHeadline)) : \(report.proofName)"
     }
 
     /// The frame in at most `rows` lines of at most `columns` characters, with ANSI colours.
@@ -94,7 +94,7 @@ package struct WatchFrame {
 
     private var faultLines: [String] {
         incidents.map { proofs in
-            let names: String = Set(proofs.map(\.ranger)).sorted().listing
+            let names: String = Set(proofs.map(\.holder)).sorted().listing
             return "\(record.nodes.naming(Reports.text(ofIncident: proofs))) (detected by \(names))"
         }
     }

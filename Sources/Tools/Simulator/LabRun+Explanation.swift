@@ -80,7 +80,7 @@ extension LabRun {
             guard let node = machine.node, !world.paused.contains(indices[place]) else { return view }
             (view.conduct, view.notices) = (height == nil ? node.conduct : nil, progress[place].notices)
             view.proofs = machine.disk.faults.map { id, fault in
-                var proof: ProofSummary = .init(id, fault)
+                var proof: FaultReport = .init(id, fault).held(by: view.name)
                 proof.isDiscarded = node.eras.hasClosed(fault, among: machine.disk.faults.lazy.map(\.fault))
                 return proof
             }
@@ -98,14 +98,5 @@ extension Node {
     var conduct: NodeConduct {
         NodeConduct(
             of: address, era: eras.latest?.era ?? 0, head: tail.height, hasHalted: standstill != nil, scores: scores)
-    }
-}
-
-extension ProofSummary {
-    init(_ id: Hash32, _ fault: ProvenFault) {
-        self.init(
-            id: id, kind: fault.kind, rule: fault.rule, era: fault.era, height: fault.height, block: fault.block,
-            guilty: fault.guilty)
-        (headline, expected, found, isSealed) = (fault.headline, fault.expected, fault.found, fault.isSealed)
     }
 }

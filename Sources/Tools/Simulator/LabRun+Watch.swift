@@ -18,7 +18,7 @@ extension LabRun {
             guard world.machines[index].isOn, !world.paused.contains(index) else { continue }
             world.hasNews[index] = false
             readBlocks(place, name, index)
-            readFlags(place, name, index)
+            readFaults(place, name, index)
             if readsConduct, let node = world.machines[index].node, node.isRanger { seen.tell(node.conduct) }
             if world.followsRecords { readInjections(place, index) }
         }
@@ -28,7 +28,7 @@ extension LabRun {
     mutating func tellReadings() {
         for (name, index) in zip(names, indices) where world.machines[index].isOn && !world.paused.contains(index) {
             seen.tellReading(of: .blocks, at: name)
-            seen.tellReading(of: .flags, at: name)
+            seen.tellReading(of: .faults, at: name)
         }
     }
 
@@ -54,13 +54,13 @@ extension LabRun {
         if blocks.count / Self.timesPeriod > known / Self.timesPeriod { readTimes(at: index) }
     }
 
-    // MARK: Flags
+    // MARK: Faults
 
-    private mutating func readFlags(_ place: Int, _ name: String, _ index: Int) {
+    private mutating func readFaults(_ place: Int, _ name: String, _ index: Int) {
         let faults = world.machines[index].disk.faults
         let total: Int = faults.count + world.machines[index].disk.droppedFaults
         for (id, fault) in faults.suffix(max(0, total - progress[place].faults)) {
-            seen.tell(Observations.Flag(ProofSummary(id, fault), heldBy: name, at: seen.now))
+            seen.tell(ObservedFault(FaultReport(id, fault), heldBy: name, at: seen.now))
             check(id, of: fault, at: index)
         }
         progress[place].faults = total
@@ -71,7 +71,7 @@ extension LabRun {
         let outcome: ProofOutcome = .init(
             of: proof, history: fault.history, on: world.spec(of: index), councils: nil, scheme: SimulatedScheme())
         let refusal: String? = if case .refused(let reason) = outcome { reason } else { nil }
-        seen.tell(Observations.Proof(id: id, byteCount: proof.rlp.count, verifying: nil, refusal: refusal))
+        seen.tell(ProofCheck(of: FaultReport(id, fault), byteCount: proof.rlp.count, verifying: nil, refusal: refusal))
     }
 
     // MARK: What nodes say

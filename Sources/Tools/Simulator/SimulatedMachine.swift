@@ -204,7 +204,7 @@ extension SimulatedMachine.Disk {
     /// What the host reads after a restart: a proof about the sealed block right above the head freezes it.
     package var frozen: (height: Height, fault: Hash32)? {
         let next = store.tail.height + 1
-        return faults.first { $0.fault.height == next && $0.fault.isSealed && eras.isOpen($0.fault) }.map {
+        return faults.first { $0.fault.height == next && eras.halts(at: $0.fault) }.map {
             (next, $0.id)
         }
     }

@@ -222,7 +222,7 @@ extension World {
         milestones += 1
         machines[index].disk.faults.append((proof.id, fault))
         machines[index].disk.proofs.append((proof, fault))
-        if fault.isSealed, machines[index].disk.eras.isOpen(fault) {
+        if machines[index].disk.eras.halts(at: fault) {
             machines[index].disk.history.hold(from: max(fault.height, 1) - 1)
         }
         if keepsProofs { proofs[proof.id] = proof }

@@ -48,7 +48,7 @@ package struct IncidentReport {
         addresses.map(explanation.views.name).joined(separator: ", ")
     }
 
-    private func section(_ era: String, _ proofs: [ProofSummary], _ timing: HeightTiming) -> Markup {
+    private func section(_ era: String, _ proofs: [FaultReport], _ timing: HeightTiming) -> Markup {
         let table: Markup = ReportPage.table(
             ["Proof", "Kind", "Rule", "Convicted"],
             proofs.map { ([$0.id.hex, "\($0.kind)", $0.rule, $0.guilty.isEmpty ? "nobody" : names($0.guilty)], false) })

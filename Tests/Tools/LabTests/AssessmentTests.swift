@@ -1,4 +1,5 @@
 import FaultCatalog
+import FaultProofs
 import Incidents
 import Lab
 import Primitives
@@ -39,17 +40,20 @@ private struct Run {
     }
 
     mutating func flag(
-        _ node: String, after: Int, kind: String = "EXEC", rule: String = "stateRoot", guilty: [String],
+        _ node: String, after: Int, kind: FaultProof.Kind = .execution, rule: String = "stateRoot", guilty: [String],
         id: UInt8 = 7, bytes: Int? = 900, height: Height = 3
     ) {
         seen.now = .seconds(3) + .milliseconds(after)
         seen.tell(
-            Observations.Flag(
-                node: node, at: seen.now, id: Self.hash(id), kind: kind, rule: rule, height: height,
-                block: Self.hash(3), guilty: guilty.map(Self.address)))
+            ObservedFault(
+                FaultReport(
+                    id: Self.hash(id), kind: kind, rule: rule, era: 0, height: height, block: Self.hash(3),
+                    guilty: guilty.map(Self.address)), heldBy: node, at: seen.now))
         if let bytes {
             seen.tell(
-                Observations.Proof(id: Self.hash(id), byteCount: bytes, verifying: .milliseconds(2), refusal: nil))
+                ProofCheck(
+                    of: seen.faults[seen.faults.count - 1].report, byteCount: bytes, verifying: .milliseconds(2),
+                    refusal: nil))
         }
     }
 
@@ -146,7 +150,10 @@ struct AssessmentTests {
     func `a verified proof convicts although it meets no expectation`() {
         var run = goodRun(Expectation(.progress(blocks: 0, by: .nodes(["cn1"])), within: .seconds(1)))
         run.flag("rn1", after: 900, guilty: ["cn4"], id: 8, bytes: nil)
-        run.seen.tell(Observations.Proof(id: Run.hash(8), byteCount: 9, verifying: nil, refusal: "the root is right"))
+        run.seen.tell(
+            ProofCheck(
+                of: run.seen.faults[run.seen.faults.count - 1].report, byteCount: 9, verifying: nil,
+                refusal: "the root is right"))
         #expect(run.assessment.convicted == liars && run.assessment.proofs.isEmpty)
     }
 
@@ -194,7 +201,9 @@ struct AssessmentTests {
         #expect(unchecked.assessment.reasons == ["the proof of EXEC stateRoot was not checked"])
 
         unchecked.seen.tell(
-            Observations.Proof(id: Run.hash(7), byteCount: 9, verifying: nil, refusal: "the root is right"))
+            ProofCheck(
+                of: unchecked.seen.faults[unchecked.seen.faults.count - 1].report, byteCount: 9, verifying: nil,
+                refusal: "the root is right"))
         #expect(unchecked.assessment.reasons == ["the proof of EXEC stateRoot is invalid: the root is right"])
 
         #expect(!goodRun(flagged(bytesMax: 899)).assessment.isGreen)
@@ -246,7 +255,7 @@ struct AssessmentTests {
     @Test
     func `a fork counts as seen where its proof is`() {
         var run = Run(.nothing, [Expectation(.fork, within: .seconds(2))], culprits: ["cn1", "cn2"])
-        run.flag("rn1", after: 500, kind: "FORK", rule: "fork", guilty: ["cn1", "cn2"], height: 4)
+        run.flag("rn1", after: 500, kind: .fork, rule: "fork", guilty: ["cn1", "cn2"], height: 4)
         run.readAll()
         #expect(run.assessment.reasons == [])
     }
@@ -395,12 +404,12 @@ struct AssessmentTests {
             .flagged(Expectation.Flagging(kinds: ["PAIR"], guilty: .together(2))), within: .seconds(1))
         var run = Run(injection, [together], culprits: ["cn1", "cn2"], height: 3)
         for ranger in ["rn1", "rn2"] {
-            run.flag(ranger, after: 10, kind: "PAIR", rule: "E1", guilty: ["cn1"], id: 1)
-            if ranger == "rn1" { run.flag(ranger, after: 20, kind: "PAIR", rule: "E1", guilty: ["cn2"], id: 2) }
+            run.flag(ranger, after: 10, kind: .pair, rule: "E1", guilty: ["cn1"], id: 1)
+            if ranger == "rn1" { run.flag(ranger, after: 20, kind: .pair, rule: "E1", guilty: ["cn2"], id: 2) }
         }
         run.readAll()
         #expect(run.assessment.reasons.contains { $0.contains("rn2 convicts 1 validator, expected 2") })
-        run.flag("rn2", after: 30, kind: "PAIR", rule: "E1", guilty: ["cn2"], id: 2)
+        run.flag("rn2", after: 30, kind: .pair, rule: "E1", guilty: ["cn2"], id: 2)
         run.readAll()
         #expect(run.assessment.reasons == [] && run.assessment.convicted == ["cn1", "cn2"])
     }

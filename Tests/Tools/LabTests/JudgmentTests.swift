@@ -20,12 +20,12 @@ struct JudgmentTests {
         return record
     }
 
-    private func proof(height: Height = 9, era: UInt64 = 0, against guilty: Address = cn2) -> ProofSummary {
-        ProofSummary(id: .zero, kind: .pair, rule: "E1", era: era, height: height, block: .zero, guilty: [guilty])
+    private func proof(height: Height = 9, era: UInt64 = 0, against guilty: Address = cn2) -> FaultReport {
+        FaultReport(id: .zero, kind: .pair, rule: "E1", era: era, height: height, block: .zero, guilty: [guilty])
     }
 
     private func verdict(
-        _ records: [InjectionRecord], proofs: [ProofSummary] = [], signs: [FaultSign] = [], from witness: Address = rn1,
+        _ records: [InjectionRecord], proofs: [FaultReport] = [], signs: [FaultSign] = [], from witness: Address = rn1,
         heads: [Address: Height] = [cn1: 8]
     ) throws -> InjectionVerdict {
         var evidence = FaultEvidence()

@@ -1,5 +1,6 @@
 import Configuration
 import FaultCatalog
+import FaultProofs
 import Incidents
 import JSON
 import Lab
@@ -49,10 +50,14 @@ struct `The answer to a fault` {
             seen.now = .milliseconds(notice.after)
             let id = Hash32(Bytes(repeating: UInt8(index), count: 32))
             seen.tell(
-                Observations.Flag(
-                    node: notice.by, at: seen.now, id: id, kind: "PAIR", rule: "E1", height: 9, block: .zero,
-                    guilty: [Self.address(notice.guilty)]))
-            seen.tell(Observations.Proof(id: id, byteCount: 259, verifying: .milliseconds(1), refusal: nil))
+                ObservedFault(
+                    FaultReport(
+                        id: id, kind: .pair, rule: "E1", era: 0, height: 9, block: .zero,
+                        guilty: [Self.address(notice.guilty)]), heldBy: notice.by, at: seen.now))
+            seen.tell(
+                ProofCheck(
+                    of: seen.faults[seen.faults.count - 1].report, byteCount: 259, verifying: .milliseconds(1),
+                    refusal: nil))
         }
         seen.now = .seconds(2)
         change(&seen)
@@ -109,10 +114,12 @@ struct `The answer to a fault` {
         let answer = answer(noticed: [("rn1", 6, "cn2")]) { seen in
             let (node, id) = (Self.address("cn2"), Hash32(Bytes(repeating: 9, count: 32)))
             seen.tell(
-                Observations.Flag(
-                    node: "rn1", at: .milliseconds(5), id: id, kind: "PAIR", rule: "E5", height: 9, block: .zero,
-                    guilty: [Self.address("cn1")]))
-            seen.tell(Observations.Proof(id: id, byteCount: 259, verifying: nil, refusal: nil))
+                ObservedFault(
+                    FaultReport(
+                        id: id, kind: .pair, rule: "E5", era: 0, height: 9, block: .zero, guilty: [Self.address("cn1")]),
+                    heldBy: "rn1", at: .milliseconds(5)))
+            seen.tell(
+                ProofCheck(of: seen.faults[seen.faults.count - 1].report, byteCount: 259, verifying: nil, refusal: nil))
             seen.tell([InjectionRecord(node: node, fault: "amnesia", height: 9, status: .applied)], of: node)
         }
         #expect(!answer.isNoticed && answer.verdict == .proven && answer.json["convicted"] == ["cn1"])

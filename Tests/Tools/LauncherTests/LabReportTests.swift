@@ -1,5 +1,7 @@
 import Configuration
 import FaultCatalog
+import FaultProofs
+import Incidents
 import JSON
 import Lab
 import Primitives
@@ -34,12 +36,16 @@ struct LabReportTests {
         for (ranger, time) in zip(["rn1", "rn2"], milliseconds) {
             seen.now = .milliseconds(time)
             seen.tell(
-                Observations.Flag(
-                    node: ranger, at: seen.now, id: hash(7), kind: "PAIR", rule: "E6", height: 2, block: hash(8),
-                    guilty: [address(1)]))
-            seen.tellReading(of: .flags, at: ranger)
+                ObservedFault(
+                    FaultReport(
+                        id: hash(7), kind: .pair, rule: "E6", era: 0, height: 2, block: hash(8), guilty: [address(1)]),
+                    heldBy: ranger, at: seen.now))
+            seen.tellReading(of: .faults, at: ranger)
         }
-        seen.tell(Observations.Proof(id: hash(7), byteCount: 327, verifying: .microseconds(450), refusal: nil))
+        seen.tell(
+            ProofCheck(
+                of: seen.faults[seen.faults.count - 1].report, byteCount: 327, verifying: .microseconds(450),
+                refusal: nil))
         return LabReport.Row(scenario, assessment: assess(scenario, seen), failure: nil, took: .seconds(5))
     }
 

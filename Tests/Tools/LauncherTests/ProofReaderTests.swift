@@ -1,4 +1,5 @@
 import Configuration
+import Incidents
 import JSON
 import Lab
 import Primitives
@@ -17,17 +18,19 @@ struct `The proofs of a run` {
         @Sendable func see(_ id: Hash32) {
             notebook.tell { seen in
                 seen.tell(
-                    Observations.Flag(
-                        node: "rn1", at: .zero, id: id, kind: "PAIR", rule: "E1", height: 9, block: .zero, guilty: []))
+                    ObservedFault(
+                        FaultReport(id: id, kind: .pair, rule: "E1", era: 0, height: 9, block: .zero, guilty: []),
+                        heldBy: "rn1", at: .zero))
             }
         }
         let server = try await StubServer.start { request in
             if let asked = faults.firstIndex(where: { request.contains($0.hex) }), asked + 1 < faults.count {
                 see(faults[asked + 1])
             }
-            let response: JSONValue = [
-                "id": 0, "result": FaultReport(proofSize: 1, proof: [1], evidence: [1, 2]).json,
-            ]
+            var report: FaultReport = .blank
+            report.proofSize = 1
+            report.evidence = [1, 2]
+            let response: JSONValue = ["id": 0, "result": report.json]
             return .ok(String(decoding: response.json(), as: UTF8.self))
         }
         let network = server.network(of: "rn1", .ranger)
@@ -41,7 +44,7 @@ struct `The proofs of a run` {
             )
         }.run()
         #expect(seen.troubles.isEmpty && seen.proofs.allSatisfy { $0.refusal == nil && $0.byteCount == 1 })
-        #expect(seen.flags.map(\.id) == faults && seen.proofs.map(\.id) == faults)
+        #expect(seen.faults.map(\.report.id) == faults && seen.proofs.map(\.id) == faults)
         try await server.stop()
     }
 }

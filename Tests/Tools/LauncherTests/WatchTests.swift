@@ -51,14 +51,14 @@ struct `The live view` {
         score.validator = addresses[0]
         let diagnosis = Diagnosis(Survey(statuses.map(\.surveyed)))
         let conduct = CouncilConduct(
-            ["rn1": [ValidatorConduct(score, proven: flags > 0 ? FaultReport() : nil)]], in: diagnosis)
-        let fault: FaultReport = .init(
-            summary: "Validator \(addresses[0].short) proposed block 11, but it is wrong", kind: .execution,
-            rule: "stateRoot", height: 11, guilty: [addresses[0]])
+            ["rn1": [ValidatorConduct(score, proven: flags > 0 ? .blank : nil)]], in: diagnosis)
+        var fault: FaultReport = .init(
+            id: .zero, kind: .execution, rule: "stateRoot", era: 0, height: 11, block: .zero, guilty: [addresses[0]])
+        fault.headline = "Validator \(addresses[0].short) proposed block 11, but it is wrong"
         return WatchFrame(
             record: record, status: NetworkStatus(diagnosis: diagnosis, nodes: statuses, conduct: conduct),
             text: diagnosis.text,
-            incidents: Reports.incidents((0..<flags).map { _ in FaultLab.Flag(ranger: "rn1", fault: fault) }, of: []))
+            incidents: Reports.incidents((0..<flags).map { _ in fault.held(by: "rn1") }, of: []))
     }
 
     @Test

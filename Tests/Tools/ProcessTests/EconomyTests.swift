@@ -5,6 +5,7 @@ import ChainClient
 import Configuration
 import Crypto
 import EconomyContracts
+import Incidents
 import JSON
 import NodeAPI
 import Primitives
@@ -65,8 +66,8 @@ extension Processes {
                     let result = try await run(command + place)
                     try #require(result.succeeded, "\(result.testDescription)")
                 }
-                let flags = try await FaultLab(network.network).flags()
-                let guilty = flags.flatMap(\.fault.guilty)
+                let flags = try await FaultLab(network.network).faults()
+                let guilty = flags.flatMap(\.guilty)
                 let node = try #require(network.network.record.nodes.first { guilty.contains($0.address) })
                 let added = try await run(["add", "validator", node.name] + place)
                 try #require(added.succeeded, "\(added.testDescription)")
@@ -89,7 +90,7 @@ extension Processes {
                 #expect(grown.succeeded && grown.output.contains("has staked 1,000 KLAY"), "\(grown.testDescription)")
                 let drill = try await run(["drill", "cn2"] + place)
                 #expect(drill.succeeded && drill.output.contains("Flagged by"), "\(drill.testDescription)")
-                let flagged = try await FaultLab(network.network).flags()
+                let flagged = try await FaultLab(network.network).faults()
                 let told = try await run(["faults", "show", try #require(flagged.first).id.hex] + place)
                 #expect(told.output.contains("No action is needed: this was a drill"), "\(told.testDescription)")
                 let status = try await run(["status"] + place)

@@ -93,8 +93,7 @@ extension Processes {
             }
             for (index, proof) in ([stop] + contradictions).enumerated() {
                 let fault = try verify(proof, on: chain.spec, scheme: P256())
-                let record = FaultRecord(
-                    id: proof.id, fault: fault, proof: proof.rlp, firstSeenMilliseconds: UInt64(index))
+                let record = FaultRecord(proof, showing: fault, firstSeenMilliseconds: UInt64(index))
                 _ = try store.store(StoredFault(record), proof: record.proof)
             }
             let known = try KnownFaults(

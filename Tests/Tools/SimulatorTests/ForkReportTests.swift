@@ -1,4 +1,5 @@
 import Chain
+import FaultProofs
 import Incidents
 import Lab
 import Primitives
@@ -64,7 +65,7 @@ struct ForkReportTests {
     func `after a recovery, only the blocks that have left the chain are discarded`(preferred: String?) throws {
         let lab: LabRun = try run(
             Self.fork, Self.heal, Self.step(.recover(keepsValidators: false, prefer: preferred), blocks: 3))
-        let height: Height = try #require(lab.seen.flags.first { $0.kind == "FORK" }?.height)
+        let height: Height = try #require(lab.seen.faults.first { $0.report.kind == .fork }?.report.height)
         func discarded(at height: Height) -> [Hash32] {
             lab.explanation(of: height).discarded.flatMap(\.rounds).flatMap { $0.blocks + $0.sealed.map(\.block) }
         }

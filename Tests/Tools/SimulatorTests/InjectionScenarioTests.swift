@@ -48,7 +48,7 @@ struct InjectionScenarioTests {
         let run = try run([step, .init(.height(80), .nothing, expecting: [Self.progress])], transferTime: .seconds(3))
             .run
         let outcome = try #require(run.seen.outcome(of: run.seen.acts[0]))
-        let proofs = run.seen.flags.map(\.summary)
+        let proofs = run.seen.faults.map(\.report)
         #expect(run.world.oracle.violation == nil)
         return (
             try #require(run.seen.judgment(of: run.seen.acts[0])).verdict, outcome.missedAttempts.count,
@@ -155,7 +155,7 @@ struct InjectionScenarioTests {
             step, .init(.height(9), .restart(["cn1"]), expecting: []), .init(.height(17), .cancel, expecting: []),
             .init(.height(24), .nothing, expecting: [Self.progress]),
         ])
-        #expect(result.reasons == [] && Set(run.seen.flags.map(\.height)) == [4, 8, 12, 16])
+        #expect(result.reasons == [] && Set(run.seen.faults.map(\.report.height)) == [4, 8, 12, 16])
     }
 
     @Test(arguments: [Disruption.kill(["cn3", "cn4"]), .partition([["cn1", "cn2"], ["cn3", "cn4"]])])

@@ -3,6 +3,7 @@ import ChainAccess
 import ChainClient
 import Crypto
 import EconomyContracts
+import Incidents
 import JSON
 import Launcher
 import NodeAPI
@@ -47,7 +48,7 @@ struct PendingSlashing {
             try await RangerAPI.allFaults { page throws(ChainError) in try await client.request(page) }
         }
         return reports.compactMap { fault in
-            guard fault.guilty.contains(node.address), fault.isDrill != true, fault.isUndone != true else { return nil }
+            guard fault.guilty.contains(node.address), !fault.isDrill, !fault.isUndone else { return nil }
             return (fault.height, network.record.nodes.filter { fault.guilty.contains($0.address) })
         }
     }

@@ -100,7 +100,7 @@ struct ReserveDemo {
         ) {
             () async throws(TestnetError) in
             found = try await NetworkRollback(network).fault()
-            return try await !lab.flags().isEmpty && found?.signers.count ?? 0 >= 3
+            return try await !lab.faults().isEmpty && found?.signers.count ?? 0 >= 3
         }
         guard let fault = found else { return }
         let explanation: [String] = try await lab.explanation(nil).answer.lines

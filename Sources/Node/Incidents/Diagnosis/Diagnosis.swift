@@ -238,7 +238,7 @@ package struct Diagnosis: Sendable {
     }
 
     /// Whether the present era has discarded the height of a proof that a node of an earlier one reports.
-    package func hasDiscarded(_ proof: ProofSummary) -> Bool {
+    package func hasDiscarded(_ proof: FaultReport) -> Bool {
         guard let status = leader?.status, let kept = status.keptHeight else { return false }
         return proof.era < status.era && proof.height > kept
     }

@@ -136,9 +136,10 @@ extension RPCContext {
         let standing = await faultStanding()
         return { record in
             var report: FaultReport = .init(record)
-            report.isDrill = self.isDrill(record)
+            report.marks[.drill] = self.isDrill(record)
             if let (isUndone, isDiscarded) = standing?(record.fault) {
-                (report.isUndone, report.isDiscarded, report.isSealed) = (isUndone, isDiscarded, record.fault.isSealed)
+                report.marks[.undone] = isUndone
+                report.isDiscarded = isDiscarded
             }
             return report
         }

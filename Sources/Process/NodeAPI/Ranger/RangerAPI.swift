@@ -1,4 +1,5 @@
 package import Forgery
+package import Incidents
 package import JSON
 package import Primitives
 

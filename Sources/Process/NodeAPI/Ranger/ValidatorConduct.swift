@@ -26,7 +26,7 @@ package struct ValidatorConduct: JSONDocument {
     package init(_ score: ValidatorScore, proven fault: FaultReport?) {
         self.score = score
         proven = fault.map {
-            Conviction(proof: $0.id, rule: $0.rule, height: $0.height, summary: $0.summary)
+            Conviction(proof: $0.id, rule: $0.rule, height: $0.height, summary: $0.headline)
         }
     }
 

@@ -4,8 +4,9 @@ internal import ChainClient
 internal import Configuration
 internal import Crypto
 package import FaultProofs
+internal import Incidents
 internal import JSON
-package import NodeAPI
+internal import NodeAPI
 package import Primitives
 internal import SystemContracts
 internal import Validation
@@ -41,14 +42,10 @@ package actor ProofVerifier {
         // These nodes are this user's own processes, and are asked directly.
         guard network.launched == nil else { return reports }
         var verified: [FaultReport] = []
-        for var report in reports {
+        for report in reports {
             do {
                 guard let fault = try await fault(of: report, from: client) else { continue }
-                guard report.states(fault) else {
-                    throw ChainError.malformed("it proves this instead: \(fault.headline)")
-                }
-                (report.summary, report.expected, report.found) = (fault.headline, fault.expected, fault.found)
-                verified.append(report)
+                verified.append(try report.confirmed(by: fault))
             } catch {
                 throw .failed(
                     "cannot verify fault \(report.id.short), which \(client.address) has passed on",
@@ -75,14 +72,5 @@ package actor ProofVerifier {
         }
         checks[id] = check
         return try await check.value
-    }
-}
-
-extension FaultReport {
-    package func states(_ fault: ProvenFault) -> Bool {
-        (kind, rule, height, block, Set(guilty)) == (
-            fault.kind, fault.rule, fault.height, fault.block, Set(fault.guilty)
-        )
-            && era == fault.era && isSealed ?? fault.isSealed == fault.isSealed
     }
 }

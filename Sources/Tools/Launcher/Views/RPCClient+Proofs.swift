@@ -1,6 +1,7 @@
 package import ChainClient
+package import Incidents
 internal import JSON
-package import NodeAPI
+internal import NodeAPI
 package import Primitives
 
 extension RPCClient {

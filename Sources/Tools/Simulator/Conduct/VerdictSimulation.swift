@@ -182,8 +182,8 @@ private struct VerdictSimulation {
         let deeds: [InjectionRecord] = lab.seen.records.filter(\.hasMisbehaved)
         let own: [InjectionRecord] = deeds.filter { $0.id == step + 1 }
         let proofs: [ProvenFault] = lab.world.machines.flatMap(\.disk.faults).map(\.fault)
-        if let (flag, accused) = lab.seen.unexplainedAccusations.first {
-            fail("the proof of \(flag.rule) against \(accused.short) is called a false accusation")
+        if let (observed, accused) = lab.seen.unexplainedAccusations.first {
+            fail("the proof of \(observed.report.rule) against \(accused.short) is called a false accusation")
         }
         for blamed in judgment.proofs.flatMap(\.proof.guilty) + judgment.signs.compactMap(\.sign.about)
         where !own.contains(where: { $0.node == blamed }) {
