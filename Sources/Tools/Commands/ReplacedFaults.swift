@@ -76,13 +76,11 @@ package struct ReplacedFaults {
 
     /// Adds the proofs of all nodes of the network and its descendants to the draft. The nodes must have stopped.
     ///
-    /// - Parameter source: The old network, if it is not in the directory that is replaced.
     /// - Returns: The paths that it has added.
-    package static func keep(in replacement: ChainReplacement, from source: NetworkFolder? = nil) throws -> [String] {
+    package static func keep(in replacement: ChainReplacement) throws -> [String] {
         let (root, draft): (NetworkFolder, String) = (replacement.folder, "\(replacement.draft.path)/\(directoryName)")
         var kept: [FaultReport] = try ReplacedFaults(of: root).ofAllChains().map(\.report)
-        let old: NetworkFolder = source ?? root
-        let chains: [(name: String?, folder: NetworkFolder)] = [(nil, old)] + old.descendants.map { ($0, $1) }
+        let chains: [(name: String?, folder: NetworkFolder)] = [(nil, root)] + root.descendants.map { ($0, $1) }
         for (child, folder) in chains {
             for case (var fault, let evidence) in try proofs(in: folder)
             where !kept.contains(where: { $0.id == fault.report.id }) {

@@ -40,7 +40,7 @@ package enum DirectoryMigration {
     private static func migrate(_ network: LocalNetwork) throws(TestnetError) {
         var record: NetworkRecord = network.record
         if record.version == 1 {
-            try network.folder.removeDraftsOfWholeChain()
+            try removeLoadDrafts(in: network.folder)
             try configured { () throws(ConfigurationError) in
                 try migrateSettings(of: network)
                 try writeBaseline(of: network.folder)

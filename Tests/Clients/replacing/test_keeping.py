@@ -154,25 +154,34 @@ class Directories(WithNetwork):
         self.network.run("snapshot", "restore", "kept")
         self.assertEqual((self.rpc("eth_getBalance", STRANGER, "latest"), accepted_tokens(self.network.url)), ("0x1", [TOKEN]))
 
-    def test_an_interrupted_restore(self):
-        shutil.copytree(self.folder / "snapshots/kept", self.folder / ".restored")
-        (self.folder / ".restored/old").mkdir()
-        for name in ("cn1", "cn2", "genesis.json", "network.json"):
-            (self.folder / name).rename(self.folder / ".restored/old" / name)
-        self.expect_refused_until_restored()
-        for name in ("cn1/data/chain.sqlite", "rn1/data/chain.sqlite", "genesis.json", "network.json"):
-            self.assertTrue((self.folder / "interrupted-restore" / name).exists(), name)
+    def interrupt_restore(self, moved_away, moved_in=()):
+        mark_as_version_1(self.folder)
+        draft = self.folder / ".restored"
+        shutil.copytree(self.folder / "snapshots/kept", draft)
+        (draft / "children/shop").mkdir(parents=True)
+        (draft / "old").mkdir()
+        for name in moved_away:
+            (self.folder / name).rename(draft / "old" / name)
+        for name in moved_in:
+            (draft / name).rename(self.folder / name)
 
-    def test_an_interrupted_restore_that_has_left_the_record_keeps_the_proofs(self):
+    def test_an_interrupted_restore_is_undone(self):
+        self.network.run("up")
+        mined(self.rpc, self.rpc.pay())
+        self.network.run("down")
+        self.interrupt_restore(["cn1", "cn2", "genesis.json", "network.json", "rn1"], moved_in=["children", "cn2"])
+        self.network.run("up")
+        self.assertEqual(self.network.everywhere("eth_getBalance", STRANGER, "latest"), {'"0x2"'})
+        self.assertFalse((self.folder / "children/shop").exists())
+
+    def test_a_restore_after_an_interrupted_one_keeps_the_token_and_the_proofs(self):
         self.network.run("up")
         self.network.run("inject", "double-commit", "--wait", "20s", "--require", "every-ranger")
         proven = {fault["id"] for fault in self.network.json("faults")}
         self.network.run("down")
-        shutil.copytree(self.folder / "snapshots/kept", self.folder / ".restored")
-        (self.folder / ".restored/old").mkdir()
-        for name in ("cn2", "genesis.json"):
-            (self.folder / name).rename(self.folder / ".restored/old" / name)
-        self.expect_refused_until_restored()
+        self.interrupt_restore(["cn1", "cn2", "genesis.json", "network.json", "rn1"])
+        self.network.run("snapshot", "restore", "kept")
+        self.assertEqual((self.rpc("eth_getBalance", STRANGER, "latest"), accepted_tokens(self.network.url)), ("0x1", [TOKEN]))
         self.assertEqual({fault["id"] for fault in self.network.json("faults")}, proven)
 
     def test_an_interrupted_load_that_has_only_deleted(self):

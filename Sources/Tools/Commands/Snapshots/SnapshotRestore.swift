@@ -30,18 +30,17 @@ struct SnapshotRestore {
         let token: Secret<String>? = try decideToken(of: draft)
         var changed: [String] = []
         try await replacement.commitAfterStopping {
-            changed = try current.map { try RestoredSettings(of: draft, replacing: $0).keepAccess() } ?? []
+            changed = try current.map { try AccessCarryover(of: draft, replacing: $0).keepAccess() } ?? []
             try setToken(token, in: draft)
-            let old: NetworkFolder = try gatherLeftovers(in: draft) ?? target
             let names: Set<String> = Set(System.names(in: draft.path) + oldNames)
-            return try names.sorted() + ReplacedFaults.keep(in: replacement, from: old)
+            return try names.sorted() + ReplacedFaults.keep(in: replacement)
         }
         return (height, changed)
     }
 
     private var oldNames: [String] {
         target.chainEntries.found(in: target.path).map(\.name)
-            + (target.hasInterruptedLoad ? [EarlierChains.directoryName] : [])
+            + (DirectoryMigration.hasInterruptedLoad(in: target) ? [EarlierChains.directoryName] : [])
     }
 
     /// That of the current network, or else a new one if the saved network had one.
@@ -50,8 +49,8 @@ struct SnapshotRestore {
         if hadToken { saved.token = RPCToken.random() }
         var request: Access.Request = .init()
         // The nodes may have a token although the record is lost.
-        let token: Secret<String>? = current.flatMap(RestoredSettings.token)
-        if let current, token != nil || System.exists(current.recordPath) || current.interruptedRestore != nil {
+        let token: Secret<String>? = current.flatMap(AccessCarryover.token)
+        if let current, token != nil || System.exists(current.recordPath) {
             request.token = token.map { .given($0) } ?? .omitted
             // A damaged record is a reason to restore a snapshot of the same chain.
             request.mnemonic = (try? current.record())?.mnemonic ?? saved.mnemonic
@@ -77,18 +76,6 @@ struct SnapshotRestore {
             }
             try record.write(to: chain)
         }
-    }
-
-    /// After an earlier version's interrupted restore, puts the old network together again in the draft.
-    private func gatherLeftovers(in draft: NetworkFolder) throws -> NetworkFolder? {
-        guard let moved = target.interruptedRestore else { return nil }
-        let whole: NetworkFolder = .init("\(draft.path)/\(NetworkFolder.interruptedRestoreName)")
-        try files.copyItem(atPath: moved.path, toPath: whole.path)
-        for name in Set(oldNames + ["network.json"]).subtracting([NetworkFolder.earlierRestoreName])
-        where System.exists("\(target.path)/\(name)") && !System.exists("\(whole.path)/\(name)") {
-            try files.copyItem(atPath: "\(target.path)/\(name)", toPath: "\(whole.path)/\(name)")
-        }
-        return whole
     }
 
     /// Copies a saved chain and its descendants, and starts a new era on each.

@@ -238,7 +238,7 @@ struct Snapshots {
         }
         if !isNetwork { _ = try target.holdsNetwork() }
         if target != folder,
-            target.entries.found(in: target.path).contains(where: { $0.name != NetworkFolder.earlierRestoreName })
+            target.entries.found(in: target.path).contains(where: { $0.name != DirectoryMigration.restoreDraftName })
         {
             throw TestnetError.operation(
                 "cannot restore to \(target.path)", reason: "the directory has parts of a network; it was not changed")

@@ -42,6 +42,7 @@ extension NetworkFolder {
     package static let snapshotNoteName: String = "snapshot.json"
     /// The record in a snapshot. It has another name, so that nobody starts the snapshot and signs its heights again.
     package static let snapshotRecordName: String = "record.json"
+    package static let snapshotsName: String = "snapshots"
     package static let savepointsName: String = ".savepoints"
     package static let partialSnapshotPrefix: String = ".saving-"
 
@@ -80,7 +81,8 @@ extension NetworkFolder {
 
     private static var nodeEntries: [ListedEntry] {
         list(
-            processEntries, ListedEntry.directory("data", dataEntries), ListedEntry.scratch(earlierDraftName),
+            processEntries, ListedEntry.directory("data", dataEntries),
+            ListedEntry.scratch(DirectoryMigration.loadDraftName),
             ListedEntry.files("next-origin.json", "next-state.json", "next-origin.json.base-fee"),
             ListedEntry.files(
                 "starting", LocalNetwork.movedMarker, "command", NetworkRoster.fileName, "key", "config.json",
@@ -157,7 +159,8 @@ extension NetworkFolder {
         }
         return Self.list(
             ListedEntry.directory(Self.childrenName, child + ListedEntry.files(Self.lockName)), memberEntries,
-            Self.chainFiles, ListedEntry.scratch(Self.earlierRestoreName), ListedEntry.files("manifest.json"))
+            Self.chainFiles, ListedEntry.scratch(DirectoryMigration.restoreDraftName),
+            ListedEntry.files("manifest.json"))
     }
 
     /// Injected link faults and impersonation, which last until the whole network stops.
@@ -188,7 +191,8 @@ extension NetworkFolder {
             ListedEntry.directory(
                 EarlierChains.directoryName, ListedEntry.directory("#", earlierNodes + Self.chainFiles)),
             ListedEntry.directory(Self.replacedFaultsName, proofs), Self.features.network,
-            ListedEntry.scratch(Self.interruptedRestoreName), ListedEntry.scratch(ChainReplacement.scratchName),
+            ListedEntry.scratch(DirectoryMigration.restoreBackupName),
+            ListedEntry.scratch(ChainReplacement.scratchName),
             ListedEntry.files("\(GitIgnore.fileName)\(SettingsFile.draftInfix)#", "network.json"))
     }
 

@@ -4,6 +4,29 @@ internal import Configuration
 extension NetworkFolder {
     package var snapshotsPath: String { "\(path)/\(Self.snapshotsName)" }
 
+    /// Why this directory, which has no record, must not be used for a new network. Nil if it may.
+    var strandedChain: TestnetError? {
+        // `reset` was asked to delete it.
+        guard !System.exists(deletionMarkerPath), hasChain else { return nil }
+        return .operation(
+            "\(path) has a chain, but \(recordPath) is missing",
+            reason: "nothing was deleted. Put that file back from a backup. \(adviceForUnusableChain)")
+    }
+
+    private var hasChain: Bool {
+        let children: String = "\(path)/\(Self.childrenName)"
+        return members.contains { System.exists("\(directory(of: $0.name))/data/chain.sqlite") }
+            || System.names(in: children).contains { NetworkFolder("\(children)/\($0)").hasChain }
+    }
+
+    var adviceForUnusableChain: String {
+        let snapshots: [String] = System.names(in: snapshotsPath).filter(PlainName.isOne)
+        let reset: String = "To delete the network and start over: \(Invocation.testnet("reset", in: path))"
+        guard let first = snapshots.first else { return reset }
+        return "To continue from a snapshot (\(snapshots.joined(separator: ", "))): "
+            + "\(Invocation.testnet("snapshot restore \(first)", in: path))\n\(reset)"
+    }
+
     /// Removes what an interrupted launcher left of a network that was never finished.
     func removeRemains() throws(TestnetError) {
         try requireNoUnmanaged(to: "delete the contents of \(path)")

@@ -87,7 +87,10 @@ package final class ChainReplacement: Sendable {
     /// - Parameter path: A network's directory. That of a child chain is replaced with its root's.
     package static func recover(at path: String) throws(TestnetError) {
         let roots: [String] = path.ranges(of: "/\(NetworkFolder.childrenName)/").map { String(path[..<$0.lowerBound]) }
-        for root in roots + [path] where System.exists("\(root)/\(scratchName)") { try recover(NetworkFolder(root)) }
+        for root in roots + [path] {
+            if System.exists("\(root)/\(scratchName)") { try recover(NetworkFolder(root)) }
+            try DirectoryMigration.undoInterruptedRestore(in: NetworkFolder(root))
+        }
     }
 
     /// The same for the configuration of a node or a service, which may be among the files that were moved.

@@ -5,7 +5,7 @@ import Primitives
 
 /// Gives a restored network the access settings that are in force, so that a restore neither brings back a revoked token
 /// nor opens the network.
-struct RestoredSettings {
+struct AccessCarryover {
     private let restored: NetworkFolder
     private let current: NetworkFolder
 
@@ -74,9 +74,8 @@ struct RestoredSettings {
 
     /// The next `up --manifest` compares with this file, which would also show the old token.
     private func keepAccessInManifest() throws {
-        let places: [String] = [current.interruptedRestore, current].compactMap { $0?.manifestPath }
         // `up` takes an unreadable one for an empty one too.
-        let now: JSONValue = places.lazy.compactMap { try? JSONValue(file: $0) }.first ?? [:]
+        let now: JSONValue = (try? JSONValue(file: current.manifestPath)) ?? [:]
         guard System.exists(restored.manifestPath) || Self.manifestKeys.contains(where: { now[$0] != nil }) else {
             return
         }
@@ -99,13 +98,10 @@ private struct Configured {
 
     /// Those that can be read. Services have another kind of configuration, and a restore may be meant to repair a node's.
     static func all(in network: NetworkFolder) -> [Configured] {
-        // An interrupted restore has moved the current ones away.
-        [network.interruptedRestore, network].compactMap(\.self).flatMap { folder in
-            let host: String? = (try? LocalNetwork(folder))?.hostOutsideContainers
-            return folder.members.map { folder.configPath(of: $0.name) }.compactMap {
-                try? Configured(
-                    document: JSONValue(file: $0), settings: NodeConfiguration(file: $0), hostOutsideContainers: host)
-            }
+        let host: String? = (try? LocalNetwork(network))?.hostOutsideContainers
+        return network.members.map { network.configPath(of: $0.name) }.compactMap {
+            try? Configured(
+                document: JSONValue(file: $0), settings: NodeConfiguration(file: $0), hostOutsideContainers: host)
         }
     }
 }
