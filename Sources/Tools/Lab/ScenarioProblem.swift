@@ -105,7 +105,7 @@ extension Scenario {
                 return "there is no snapshot to revert to: add a snapshot step, or set \"to\""
             }
         }
-        if step.disruption.rollsBack {
+        if step.disruption.rollsBack, !step.expectsRefusal {
             let kinds = earlier.map(\.disruption.kind)
             let isPartitioned = kinds.last { $0 == .partition || $0 == .heal } == .partition
             guard isPartitioned || !stopped(afterStep: index).isEmpty else { return nil }
