@@ -48,6 +48,7 @@ run_simulations() {
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature conduct
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature verdicts
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --feature diagnosis
+    "$program" simulate --count "$(((count + 29) / 30))" --jobs "$jobs" --quiet --feature council-changes
     "$program" simulate --count "$(((count + 2) / 3))" --jobs "$jobs" --quiet --feature recoveries
     "$program" simulate --count "$(((count + 99) / 100))" --jobs "$jobs" --quiet --feature cheat-codes
     "$program" simulate --count "$(((count + 4) / 5))" --jobs "$jobs" --quiet --channels

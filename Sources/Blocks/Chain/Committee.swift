@@ -13,9 +13,11 @@ public struct Committee: Hashable, Sendable {
     public var count: Int { members.count }
 
     /// How many must commit: ⌈2n/3⌉, and all of fewer than four, whom one liar could otherwise fork (consensus.md).
-    public var quorum: Int {
-        let count = members.count
-        return count < 4 ? count : (2 * count + 2) / 3
+    public var quorum: Int { Self.quorum(of: members.count) }
+
+    /// The quorum of a committee of this size.
+    package static func quorum(of count: Int) -> Int {
+        count < 4 ? count : (2 * count + 2) / 3
     }
 
     /// How many liars it withstands: ⌊(n − 1)/3⌋.

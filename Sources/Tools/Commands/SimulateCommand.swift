@@ -201,13 +201,14 @@ struct SimulateCommand: CheckCommand, FormattedCommand {
         if name == "cheat-codes" { return { Simulation.runCheatCodes(seed: $0, keepsTrace: $1) } }
         if name == "colluders" { return { Simulation.runColluders(seed: $0, keepsTrace: $1) } }
         if name == "conduct" { return { Simulation.runConduct(seed: $0, keepsTrace: $1) } }
+        if name == "council-changes" { return { Simulation.runCouncilChange(seed: $0, keepsTrace: $1) } }
         if name == "diagnosis" { return { Simulation.runDiagnosis(seed: $0, keepsTrace: $1) } }
         if name == "verdicts" { return { Simulation.runVerdicts(seed: $0, keepsTrace: $1) } }
         if name == "recoveries" { return { Simulation.runRecovery(seed: $0, keepsTrace: $1) } }
         if name == "coordination" { return { Simulation.runCoordination(seed: $0, keepsTrace: $1) } }
         if let prepare = Feature.installed.compactMap({ $0.simulations[name] }).first { return try prepare() }
         throw ValidationError(
-            "there is no simulation \(name): expected one of \((["blobs", "cheat-codes", "colluders", "conduct", "diagnosis", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
+            "there is no simulation \(name): expected one of \((["blobs", "cheat-codes", "colluders", "conduct", "council-changes", "diagnosis", "recoveries", "verdicts"] + Feature.installed.flatMap { $0.simulations.keys }).sorted().joined(separator: ", "))"
         )
     }
 

@@ -40,16 +40,6 @@ public enum CouncilMotion: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    /// Why a council of these validators cannot vote on it, or nil.
-    public func obstacle(inCouncilOf members: [String]) -> String? {
-        switch self {
-        case .addNew(let name), .add(let name): members.contains(name) ? "\(name) is already in the council" : nil
-        case .remove(let name) where members == [name]: "\(name) is the last validator in the council"
-        case .remove(let name): members.contains(name) ? nil : "\(name) is not in the council"
-        case .set: nil
-        }
-    }
-
     public var description: String {
         switch self {
         case .addNew(let name), .add(let name): "vote \(name) into the council"

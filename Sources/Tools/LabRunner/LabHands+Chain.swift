@@ -69,14 +69,6 @@ extension LabHands {
 
     /// Returns when the result is in force.
     func vote(for motion: CouncilMotion) async throws(TestnetError) {
-        let chain: ChainClient = try shared.client()
-        let council: [Address] = try await onChain { () throws(ChainError) in
-            await chain.catchUp()
-            return try await chain.council(sealing: .pending).members.map(\.address)
-        }
-        if let obstacle = motion.obstacle(inCouncilOf: council.compactMap(notebook.observations.name)) {
-            throw .operation("cannot vote", reason: obstacle)
-        }
         let failure: String? = await failure { try await hooks.decide(motion, on: network) }
         if let failure { throw .operation("the vote did not pass", reason: failure) }
     }

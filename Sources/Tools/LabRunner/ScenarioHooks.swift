@@ -14,10 +14,12 @@ package struct ScenarioHooks: Sendable {
     /// Has the council vote, and returns when the result is in force.
     func decide(_ motion: CouncilMotion, on network: any NetworkView) async throws(TestnetError) {
         let council: CouncilVoting = .init(network, hooks: membership) { _ in }
+        var redundancy: String?
         switch motion {
-        case .addNew(let name), .add(let name): try await council.voteIn(network.record.node(name))
-        case .remove(let name): try await council.voteOut(name)
+        case .addNew(let name), .add(let name): redundancy = try await council.voteIn(network.record.node(name))
+        case .remove(let name): redundancy = try await council.voteOut(name)
         case .set(let parameter, let values): try await network.vote(on: parameter, for: values)
         }
+        if let redundancy { throw .operation("cannot vote", reason: redundancy) }
     }
 }

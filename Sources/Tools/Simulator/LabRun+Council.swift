@@ -4,8 +4,10 @@ import ChainAccess
 import Crypto
 import FaultCatalog
 import Governance
+import Incidents
 import Lab
 import Misconduct
+import Plans
 import Primitives
 
 // The genesis of a scenario that has settings or changes its council, and the votes of that council.
@@ -13,6 +15,7 @@ extension LabRun {
     private static let voteGas: Gas = 4_000_000
     /// A vote can be lost with the node that has taken it.
     private static let voteInterval: Duration = .seconds(1)
+    private static let ticksPerSurvey: Int = 10
     /// The number of the first account that votes for a validator.
     private static let firstVoter: Int = 300
 
@@ -68,10 +71,44 @@ extension LabRun {
         }
     }
 
-    /// Runs the network until the council has passed the motion.
+    /// Plans the motion, and runs the network until the council has passed it.
     ///
     /// - Returns: Why it has not, or nil.
     mutating func vote(for motion: CouncilMotion) -> String? {
+        let rules: ChainRules = world.genesis.rules
+        let request: CouncilChange.Request = request(for: motion)
+        let end: Duration = time + CouncilChange.settlingTimeMax
+        while time < end, CouncilChange.isUnsettled(request, under: rules, in: diagnosis) {
+            for _ in 0..<Self.ticksPerSurvey {
+                advance()
+                observe()
+            }
+        }
+        do throws(PlanRefusal) {
+            let change: CouncilChange = try .init(request, under: rules, in: diagnosis)
+            guard let entry = change.entry else { return change.redundancy }
+            guard castVotes(for: motion, at: index(of: entry), until: scenario.patience) else {
+                return "it did not finish within the scenario's timeout"
+            }
+            try CouncilChange.confirm(request, in: diagnosis)
+        } catch { return error.reason }
+        return nil
+    }
+
+    private func request(for motion: CouncilMotion) -> CouncilChange.Request {
+        switch motion {
+        case .addNew(let name), .add(let name):
+            let leader: Int = index(of: diagnosis.leader?.name ?? name)
+            return .add(world.machines[index(of: name)].address, committeeSize: nextCouncil(at: leader).committeeSize)
+        case .remove(let name): return .remove([world.machines[index(of: name)].address])
+        case .set(let parameter, let values): return .set(parameter, values)
+        }
+    }
+
+    /// Sends the votes to one machine, until that reports the motion to be in force.
+    ///
+    /// - Returns: False if it has not by the deadline.
+    mutating func castVotes(for motion: CouncilMotion, at entry: Int, until deadline: Duration) -> Bool {
         let decision: CouncilDecision =
             switch motion {
             case .addNew(let name), .add(let name):
@@ -79,35 +116,41 @@ extension LabRun {
             case .remove(let name): .remove(world.machines[index(of: name)].address)
             case .set(let parameter, let values): .set(parameter, values, from: 0)
             }
-        if let obstacle = motion.obstacle(inCouncilOf: members.compactMap(seen.name)) { return obstacle }
         let call: ContractCall = .init(to: SystemAddress.council, data: decision.vote(agrees: true))
-        while !hasPassed(decision) {
-            guard seen.now <= scenario.patience, world.oracle.violation == nil else {
-                return "it did not finish within the scenario's timeout"
+        var due: Duration = time
+        while case let state = state(for: decision, at: entry), !state.isInForce(decision) {
+            if time >= due {
+                for machine in indices where state.voters.contains(world.machines[machine].address) {
+                    send(call, from: Self.voter(of: machine), to: entry)
+                }
+                due = time + Self.voteInterval
             }
-            let voters: [Address] = members
-            for machine in indices where voters.contains(world.machines[machine].address) {
-                world.send(call, gas: min(Self.voteGas, world.genesis.gasLimit), from: Self.voter(of: machine))
-            }
-            let (end, height): (Duration, Height) = (time + Self.voteInterval, world.sight().height)
-            while time < end, world.sight().height == height || !hasPassed(decision) {
+            let head: Hash32 = world.machines[entry].disk.store.tail.hash
+            while time < due, world.machines[entry].disk.store.tail.hash == head {
+                guard seen.now <= deadline, world.oracle.violation == nil else { return false }
                 advance()
                 observe()
             }
         }
-        return nil
+        return true
     }
 
-    private var members: [Address] { world.sight().read(CouncilABI.nodes, (), of: SystemAddress.council) ?? [] }
+    private mutating func send(_ call: ContractCall, from key: AccountKey, to machine: Int) {
+        let content: Transaction.Content = SimulatedNetwork.content(
+            of: call, nonce: world.sight().account(key.address).nonce, gas: min(Self.voteGas, world.genesis.gasLimit),
+            under: world.genesis.rules)
+        world.offer(Transaction.signed(content, by: key).envelope, at: machine)
+    }
 
-    private func hasPassed(_ decision: CouncilDecision) -> Bool {
-        switch decision {
-        case .add(let key, _): members.contains(key.address)
-        case .remove(let node): !members.contains(node)
-        case .partner(let change):
-            world.sight().read(CouncilABI.partners, (), of: SystemAddress.council).map(change.isInForce) ?? false
-        case .set(let parameter, let values, _):
-            world.sight().read(CouncilABI.parameter, (parameter.name, .max), of: SystemAddress.council) == values
+    func nextCouncil(at machine: Int) -> Council {
+        world.council(at: world.machines[machine].disk.store.tail.height + 1, of: machine)
+    }
+
+    private func state(for decision: CouncilDecision, at machine: Int) -> CouncilState {
+        var state: CouncilState = .init(nextCouncil(at: machine))
+        if let input = CouncilState.parameterInput(for: decision) {
+            state.values = world.sight().read(CouncilABI.parameter, input, of: SystemAddress.council) ?? []
         }
+        return state
     }
 }

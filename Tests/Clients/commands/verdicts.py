@@ -274,7 +274,7 @@ STAGES = {
     ]),
     "council": ("", [
         Action("recover", "recover --without cn9", stalled=(1,)),
-        Action("add validator", "add validator cn9"),
+        Action("add validator", "add validator cn9", stalled=(1,)),
         Action("remove cn1", "remove cn9", stalled=(1,), afterwards="remove cn2"),
         Action("rollback 2", "rollback 1000000", stalled=(1,)),
     ]),

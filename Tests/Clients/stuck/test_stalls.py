@@ -72,6 +72,16 @@ class Quorum(Case):
                 self.assert_moves()
                 self.assertEqual(self.council_size(), size)
 
+    def test_a_validator_behind_a_partition_does_not_count_for_a_removal(self):
+        self.start(validators=4, rangers=1)
+        self.network.run("partition", "cn1,cn2,cn3,rn1", "/", "cn4")
+        refusal = self.said("remove", "rn1", "cn2", code=1)
+        self.assertEqual([(self.network.folder / name / "key").exists() for name in ("rn1", "cn2")], [True, True])
+        self.follow(refusal, "heal")
+        self.network.run("remove", "cn2")
+        self.assert_moves()
+        self.assertEqual(self.council_size(), 3)
+
     def test_a_quorum_that_is_lost_with_its_directories(self):
         self.start(validators=4, rangers=1)
         sent = mined(self.rpc, self.rpc.pay())

@@ -37,6 +37,7 @@ SIMULATED = {
     "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"], "shards": ["--shards"],
     "diagnosis": ["--feature", "diagnosis"], "verdicts": ["--feature", "verdicts"], "colluders": ["--feature", "colluders"],
     "cheat-codes": ["--feature", "cheat-codes"],
+    "council-changes": ["--feature", "council-changes"],
 }
 # Nothing that ends takes so long.
 PATIENCE = 1_200

@@ -21,14 +21,11 @@ extension Processes {
                 for name in ["cn3", "cn4"] { _ = try await network.network.stop(network.node(name)) }
                 let (friend, folder) = (Address(truncating: UInt256(0xa11ce)), ["--dir", network.folder.path])
                 let load = try NodeProgram.Job(["load", "--tps", "5", "--duration", "1s"] + folder)
-                let add = try NodeProgram.Job(["add", "validator"] + folder)
                 let fund = try NodeProgram.Job(["fund", friend.hex, "5"] + folder)
                 try await expectNotice(from: fund, of: "fund")
                 try await expectNotice(from: load, of: "load")
-                try await expectNotice(from: add, of: "add")
-                // `add` holds the folder's lock.
-                for job in [load, add] { job.process.terminate() }
-                try await until("load and add end") { !load.process.isRunning && !add.process.isRunning }
+                load.process.terminate()
+                try await until("load ends") { !load.process.isRunning }
                 for name in ["cn3", "cn4"] {
                     let start = try await NodeProgram.run(["start", name] + folder)
                     try #require(start.succeeded, "\(start.testDescription)")

@@ -14,7 +14,7 @@ extension LocalNetwork {
         ) { say($0) }
         try requireNoneDeleted(of: (members.object?.members ?? []).map(\.name), present: kept.map(\.name))
         for node in record.nodes where !kept.contains(node) {
-            try await membership.remove(node.name, after: ChainCopies.requireCopy)
+            try await membership.remove([node.name], after: ChainCopies.requireCopy)
         }
     }
 

@@ -2,7 +2,9 @@ internal import Chain
 internal import ChainClient
 public import Configuration
 package import Crypto
+internal import Incidents
 internal import JSON
+internal import Plans
 internal import Primitives
 
 /// Nodes that come to a network and leave it while it runs.
@@ -28,7 +30,7 @@ public struct Membership: Sendable {
         // Another command may have changed the network before the lock was ours.
         network = try LocalNetwork(network.folder)
         try network.requireOwnProcesses(to: "add a node")
-        if role == .council { try council(network).requireVotes() }
+        if role == .council { _ = try await network.plan(.addLater, orSay: "cannot add a validator") }
         let node = try await make(role)
         // Repeating the command would add another node.
         let advice: String = "\(node.name) was created: see \(network.command("status"))."
@@ -49,9 +51,12 @@ public struct Membership: Sendable {
             .wait(for: node, identity, height: 0, within: Readiness.deadline)
         if node.role == .council {
             // With a seat and without the chain it would be a vote that is missing.
-            let ballot = Ballot(network, through: try await network.voice(except: node, else: "add a validator"))
-            let (head, readiness) = (try await ballot.head(), Readiness(network: network, report: report))
-            try await ballot.chain.reportingStalls { () throws(TestnetError) in
+            let diagnosis: Diagnosis = await network.diagnosis()
+            guard let leader = network.leader(in: diagnosis), let head = diagnosis.head else {
+                throw network.unavailable()
+            }
+            let readiness: Readiness = .init(network: network, report: report)
+            try await network.chainClient(preferring: leader).reportingStalls { () throws(TestnetError) in
                 _ = try await readiness.wait(for: node, identity, height: head, within: Readiness.deadline)
             }
         }
@@ -85,9 +90,9 @@ public struct Membership: Sendable {
         let lock = try FolderLock(network.folder)
         defer { _ = lock }
         network = try LocalNetwork(network.folder)
-        try council(network).requireVotes()
         var node = try network.record.node(name)
         if node.role != .council || node.rewardAddress == nil {
+            _ = try await network.observed().plan(.addLater, orSay: "cannot add \(name)")
             if node.rewardAddress == nil { node.rewardAddress = try network.freeRewardAddress() }
             node.role = .council
             network = try network.replacing(node)
@@ -95,46 +100,53 @@ public struct Membership: Sendable {
         }
         let view: any NetworkView = try await network.observed()
         // Its missing vote could stall the chain.
-        if view.launched != nil, view.presence(of: node) == .stopped, !network.runningNodes.isEmpty {
+        if view.launched != nil, case let diagnosis = await view.diagnosis(), diagnosis.leader != nil,
+            diagnosis.hasEnded(node)
+        {
             try await start(node)
         }
         try await council(view).voteIn(node)
         return node
     }
 
-    /// Takes a node out of the council, ends its process and removes its folder.
+    /// Takes each node out of the council, ends its process and removes its folder.
     ///
-    /// - Parameter name: The node's, or the address of a member that runs elsewhere or nowhere.
-    /// - Throws: After the vote, if a supervisor still runs the node.
-    package mutating func remove(_ name: String, after findCopy: LocalNetwork.CopySearch) async throws(TestnetError) {
+    /// - Parameter names: Those of nodes, or the addresses of members that run elsewhere or nowhere.
+    /// - Throws: After a vote, if a supervisor still runs the node.
+    package mutating func remove(_ names: [String], after findCopy: LocalNetwork.CopySearch) async throws(TestnetError)
+    {
         let lock = try FolderLock(network.folder)
         defer { _ = lock }
         network = try LocalNetwork(network.folder)
+        let view: any NetworkView = try await network.observed()
+        let leaving: [Address] = try names.map(network.record.member)
+        let relayers: [String] = network.relayers.map(\.node.name)
+        if !relayers.isEmpty, network.relayers.map(\.node.address).allSatisfy(leaving.contains) {
+            throw .operation(
+                "cannot remove \(relayers.enumeration)",
+                reason: "this chain has no other relayer. To test the chain without one, run "
+                    + view.command("kill \(relayers.joined(separator: " "))"))
+        }
+        try await council(view).checkRemoval(of: names)
+        for name in names.distinct { try await remove(name, after: findCopy) }
+    }
+
+    private mutating func remove(_ name: String, after findCopy: LocalNetwork.CopySearch) async throws(TestnetError) {
         let view: any NetworkView = try await network.observed()
         guard network.record.stranger(name) == nil else {
             try await council(view).voteOut(name)
             return await view.updateDisruptionBudget(report)
         }
         let node = try network.record.node(name)
-        guard network.relayers.map(\.node) != [node] else {
-            throw .operation(
-                "cannot remove \(name)",
-                reason:
-                    "it is this chain's only relayer. To test the chain without it, run " + view.command("kill \(name)")
-            )
-        }
         // Members may also have voted a ranger in, by JSON-RPC.
-        if node.role == .council || view.launched == nil || network.runningNodes.contains(where: { $0 != node }) {
-            let voting: CouncilVoting = council(view)
-            try await Submissions.preparing { () throws(TestnetError) in try await voting.voteOut(name) }
-            await view.updateDisruptionBudget(report)
-        }
+        let voting: CouncilVoting = council(view)
+        _ = try await Submissions.preparing { () throws(TestnetError) in try await voting.voteOut(name) }
+        await view.updateDisruptionBudget(report)
         let wasRunning: Bool = network.process(node).state != .stopped
         if view.launched != nil {
             report(try await network.process(node).stop().text(name))
         } else {
-            try await view.refresh()
-            guard view.presence(of: node) == .stopped else {
+            guard await view.diagnosis().hasEnded(node) else {
                 let advice: String = view.supervisor.advice(toDelete: network.folder.workloadName(of: name))
                 throw .operation(
                     "cannot delete \(name) until it has stopped", reason: "\(advice), and repeat this command")

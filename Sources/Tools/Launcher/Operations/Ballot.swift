@@ -6,6 +6,7 @@ internal import Configuration
 internal import Crypto
 internal import Governance
 internal import JSON
+internal import Plans
 internal import Primitives
 
 /// Casts the votes of the validators whose keys the launcher has: those of the network's mnemonic.
@@ -34,34 +35,28 @@ struct Ballot: Sendable {
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
     func decide(_ decision: CouncilDecision, within deadline: Duration = Self.timeout) async throws(TestnetError) {
-        if case .set(let parameter, let values, _) = decision, values != [0],
-            let reason = try parameter.objection(under: network.rules())
-        {
-            throw .operation(decision.complaint, reason: reason)
-        }
-        try await requireSoundChain()
         let keys = try keys()
         // The receipt of one member's vote does not show whether the decision was made.
         Submissions.label(decision.subject, advice: decision.advice(status: network.command("status")))
         var (patience, notice) = (Patience(deadline, from: .now), WaitNotice(chain))
         var voters: [TransactionSender] = []
         var lastVote = Height(0)
-        while try await !isDecided(decision) {
+        while case let state = try await state(for: decision), !state.isInForce(decision) {
             var new: [TransactionSender] = []
             do throws(TestnetError) {
                 try await follow(&voters)
                 let voted = Set(voters.map(\.account))
-                new = try await vote(for: decision, by: keys.filter { !voted.contains($0.key) })
+                new = try await vote(for: decision, in: state, by: keys.filter { !voted.contains($0.key) })
             } catch {
                 // The decision itself can make the remaining votes fail, for example by raising the base fee.
-                guard try await isDecided(decision) else { throw error }
+                guard try await self.state(for: decision).isInForce(decision) else { throw error }
                 break
             }
             let height = try await head()
             if !new.isEmpty || lastVote == 0 { lastVote = height }
             voters += new
             notice.senders = voters.isEmpty ? keys.keys.sorted() : voters.map(\.account)
-            let last = lastVote + Height(try await members().count * Self.turnsMax)
+            let last = lastVote + Height(state.voters.count * Self.turnsMax)
             guard !patience.isOver("\(min(height, last)) \(voters.count)", at: .now) else {
                 let cause: String = notice.obstacle.map { ": \($0.message)" } ?? "; see `firetower status`"
                 throw .operation(
@@ -72,12 +67,6 @@ struct Ballot: Sendable {
             guard !Task.isCancelled else { throw .waitGivenUp }
             await notice.waitForChange()
         }
-        try await requireSoundChain()
-    }
-
-    /// Validators that have sealed an invalid block keep counting votes, on a branch that a recovery will discard.
-    private func requireSoundChain() async throws(TestnetError) {
-        try await onChain { () throws(ChainError) in try await ChainClient.requireSoundChain(at: chain.addresses) }
     }
 
     func head() async throws(TestnetError) -> Height {
@@ -95,17 +84,16 @@ struct Ballot: Sendable {
         }
     }
 
-    private func isDecided(_ decision: CouncilDecision) async throws(TestnetError) -> Bool {
-        switch decision {
-        case .add(let key, _): return try await members().contains(key.address)
-        case .remove(let node): return try await !members().contains(node)
-        case .partner(let change): return change.isInForce(among: try await partners())
-        case .set(let parameter, let values, let height):
-            let input = (parameter.name, height == 0 ? .max : height)
-            return try await onChain { () throws(ChainError) in
-                try await chain.read(CouncilABI.parameter, input, of: SystemAddress.council) == values
+    private func state(for decision: CouncilDecision) async throws(TestnetError) -> CouncilState {
+        var state: CouncilState = try await onChain { () throws(ChainError) in
+            var state: CouncilState = .init(try await chain.council(sealing: .pending))
+            if let input = CouncilState.parameterInput(for: decision) {
+                state.values = try await chain.read(CouncilABI.parameter, input, of: SystemAddress.council)
             }
+            return state
         }
+        if case .partner = decision { state.partners = try await partners() }
+        return state
     }
 
     /// Keeps the pending votes in the pool. A voter whose vote no block can include is removed, and so votes again.
@@ -120,10 +108,12 @@ struct Ballot: Sendable {
 
     /// Sends the votes of those among `keys` that vote for a validator and can pay for it.
     private func vote(
-        for decision: CouncilDecision, by keys: [Address: AccountKey]
+        for decision: CouncilDecision, in state: CouncilState, by keys: [Address: AccountKey]
     ) async throws(TestnetError) -> [TransactionSender] {
         let registered = try await registeredVoters()
-        let keys = Set(registered).sorted().compactMap { keys[$0] }
+        let keys = Set(registered.filter { state.voters.contains($0.node) }.map(\.account)).sorted().compactMap {
+            keys[$0]
+        }
         guard !keys.isEmpty else { return [] }
         let (level, balances) = try await onChain { () throws(ChainError) in
             (try await chain.fees(), try await chain.balances(of: keys.map(\.address)))
@@ -153,7 +143,7 @@ struct Ballot: Sendable {
             }
         }
         // After a recovery, the contract lists the removed validators until the next block.
-        if let objection, accepted.isEmpty, try await !isDecided(decision) {
+        if let objection, accepted.isEmpty, try await !self.state(for: decision).isInForce(decision) {
             guard try await members().count != registered.count else {
                 throw .operation(decision.complaint, reason: objection)
             }
@@ -194,12 +184,14 @@ struct Ballot: Sendable {
     }
 
     /// The account that votes for each validator.
-    private func registeredVoters() async throws(TestnetError) -> [Address] {
+    private func registeredVoters() async throws(TestnetError) -> [(node: Address, account: Address)] {
         try await onChain { () throws(ChainError) in
             // All from one block, because the council may change in between.
             let (council, block) = (SystemAddress.council, BlockID.height(try await chain.height()))
             let count = try await chain.read(CouncilABI.count, (), of: council, at: block)
-            return try await chain.read(CouncilABI.member, each: Array(0..<count), of: council, at: block).map { $0.2 }
+            return try await chain.read(CouncilABI.member, each: Array(0..<count), of: council, at: block).map {
+                ($0.0, $0.2)
+            }
         }
     }
 

@@ -6,6 +6,7 @@ internal import Crypto
 internal import Governance
 internal import Incidents
 internal import JSON
+internal import Plans
 package import Primitives
 
 /// The on-chain part of adding and removing a node. It changes no file and no process, so it also works by URL.
@@ -22,15 +23,6 @@ package struct CouncilVoting: Sendable {
 
     package init(_ network: any NetworkView, hooks: [MembershipHooks], report: @escaping @Sendable (String) -> Void) {
         (self.network, self.hooks, self.report) = (network, hooks, report)
-    }
-
-    func requireVotes() throws(TestnetError) {
-        guard try network.rules().hasCouncilVotes else {
-            throw .operation(
-                "the council cannot change",
-                reason: "this chain was created without membership votes; to start over with a new chain: "
-                    + network.command("reset"))
-        }
     }
 
     /// The network, once the pod that passes on the requests has these nodes in its roster.
@@ -59,67 +51,59 @@ package struct CouncilVoting: Sendable {
         if node.role == .ranger { try await network.fundChallenger(of: node, report) }
     }
 
-    package func voteIn(_ node: NodeRecord) async throws(TestnetError) {
-        try requireVotes()
+    /// - Returns: Why there was nothing to vote on, or nil.
+    @discardableResult
+    package func voteIn(_ node: NodeRecord) async throws(TestnetError) -> String? {
         guard node.role == .council, let reward = node.rewardAddress else {
             throw .operation(
                 "cannot add \(node.name) to the council by URL",
                 reason: "a ranger's new role must be recorded in the network's directory, so use --dir")
         }
-        let ballot: Ballot = .init(
-            network, through: try await network.voice(except: node, else: "add it to the council"))
-        guard try await !ballot.members().contains(node.address) else {
-            return report("\(node.name) is already in the council")
+        let complaint: String = "cannot add \(node.name)"
+        let diagnosis: Diagnosis = await network.diagnosis()
+        guard let leader = network.leader(in: diagnosis) else { throw network.unavailable() }
+        let council: Council = try await onChain { () throws(ChainError) in
+            try await network.chainClient(preferring: leader).council(sealing: .pending)
         }
-        // The launcher does both when it starts a new node.
-        if network.supervisor.kind != .launcher {
-            try await waitUntilSynced(node, to: ballot.head())
-            try await equip(node)
+        // The launcher syncs and equips a node when it starts it.
+        let needsPreparation: Bool = network.supervisor.kind != .launcher && council.member(node.address) == nil
+        if needsPreparation { try await waitUntilSynced(node, to: diagnosis.head ?? 0) }
+        let request: CouncilChange.Request = .add(node.address, committeeSize: council.committeeSize)
+        let change: CouncilChange = try await network.plan(request, orSay: complaint)
+        guard let ballot = try network.ballot(of: change) else {
+            if let redundancy = change.redundancy { report(redundancy) }
+            return change.redundancy
         }
+        if needsPreparation { try await equip(node) }
         let key: NodePublicKey = try await publicKey(of: node)
         for hook in hooks {
             if let line = try await hook.beforeVote?(node, network, ballot.chain) { report(line) }
         }
         try await ballot.decide(.add(key, rewardAddress: reward))
+        try await network.confirm(request, orSay: "\(node.name) has joined the council")
         report(
             "\(node.name) joined the council, which now has \(try await ballot.members().count.counted("validator"))")
+        return nil
+    }
+
+    /// Refuses a list of which a later removal would be refused, before the first one is made.
+    package func checkRemoval(of names: [String]) async throws(TestnetError) {
+        guard names.count > 1 else { return }
+        _ = try await network.plan(
+            .remove(names.map(network.record.member)), orSay: "cannot remove \(names.enumeration)")
     }
 
     /// - Parameter name: A node's name, or the address of a validator that runs elsewhere.
-    package func voteOut(_ name: String) async throws(TestnetError) {
+    /// - Returns: Why there was nothing to vote on, or nil.
+    @discardableResult
+    package func voteOut(_ name: String) async throws(TestnetError) -> String? {
         let member: Address = try network.record.member(name)
-        let node: NodeRecord? = network.record.nodes.first { $0.address == member }
-        let voice: NodeRecord = try await network.voice(except: node, else: "remove it from the council")
-        let ballot: Ballot = .init(network, through: voice)
-        let members: [Address] = try await ballot.members()
-        guard members.contains(member) else { return }
-        try requireVotes()
-        guard members.count > 1 else {
-            throw .operation("cannot remove \(name)", reason: "it is the last validator in the council")
-        }
-        if let reason = try await stall(without: member, on: ballot.chain) {
-            throw .operation("cannot remove \(name)", reason: reason)
-        }
+        let change: CouncilChange = try await network.plan(.remove([member]), orSay: "cannot remove \(name)")
+        guard let ballot = try network.ballot(of: change) else { return change.redundancy }
         try await ballot.decide(.remove(member))
-        report("\(name) left the council, which now has \((members.count - 1).counted("validator"))")
-    }
-
-    /// Why the chain would stall. Nil if enough of the other validators are running.
-    ///
-    /// One that is no node of this network is taken to run.
-    private func stall(without member: Address, on chain: ChainClient) async throws(TestnetError) -> String? {
-        let council: Council = try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending) }
-        guard let rest = try? Council(council.members.filter { $0.address != member }) else { return nil }
-        let absent: [NodeRecord] = network.record.nodes.filter {
-            rest.member($0.address) != nil && network.presence(of: $0) != .running
-        }
-        guard rest.members.count - absent.count < rest.whole.quorum else { return nil }
-        let remedies: [String] =
-            absent.filter { network.local?.isLost($0) != true }.map(network.remedy).distinct
-            + ["run \(network.command("remove \(absent.map(\.name).joined(separator: " "))"))"]
-        return
-            "the chain would stall, because a block would need \(rest.whole.quorum) of \(rest.members.count.counted("vote")), and "
-            + "\(absent.map(network.describePresence).enumeration). First \(remedies.joined(separator: ", or "))"
+        try await network.confirm(.remove([member]), orSay: "\(name) has left the council, and its files were kept")
+        report("\(name) left the council, which now has \(try await ballot.members().count.counted("validator"))")
+        return nil
     }
 
     /// A validator without the chain would raise the quorum, and could not vote.
@@ -128,9 +112,10 @@ package struct CouncilVoting: Sendable {
         let isCluster: Bool = network.supervisor.kind == .kubernetes
         var advice: String = "start it"
         if isCluster {
-            try network.requireReachableNodes()
+            let diagnosis: Diagnosis = await network.diagnosis()
+            guard diagnosis.leader != nil else { throw network.unavailable() }
             advice = "see \(network.command("logs \(node.name)"))"
-            if network.presence(of: node) != .running { report("waiting for the pod of \(node.name)") }
+            if diagnosis.entry(of: node)?.status == nil { report("waiting for the pod of \(node.name)") }
         } else if let folder = network.local?.folder {
             advice = try Deployment(folder).advice(toStart: [node.name], of: folder)
         }
@@ -138,8 +123,7 @@ package struct CouncilVoting: Sendable {
             within: isCluster ? Self.clusterTimeout : Self.startTimeout, every: Self.checkInterval, orSay: complaint,
             "it is not responding; \(advice)"
         ) { () throws(TestnetError) in
-            try await network.refresh()
-            return network.presence(of: node) == .running
+            await network.diagnosis().entry(of: node)?.status != nil
         }
         let chain: ChainClient = network.chainClient(of: node)
         var reached: Height = 0
@@ -167,6 +151,13 @@ package struct CouncilVoting: Sendable {
         }
         return key
     }
+}
+
+extension Diagnosis {
+    func entry(of node: NodeRecord) -> Survey.Node? { survey.nodes.first { $0.name == node.name } }
+
+    /// Whether the node's process is known to have ended.
+    func hasEnded(_ node: NodeRecord) -> Bool { [.stopped, .lost].contains(entry(of: node)?.process) }
 }
 
 extension NetworkRecord {
