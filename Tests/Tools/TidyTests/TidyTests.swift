@@ -84,6 +84,13 @@ struct `The repository` {
     }
 
     @Test
+    func `only plans decide on quorums and on absent nodes`() throws {
+        let files = try Self.files(in: "Sources")
+        expectNone(files.flatMap(PlanRules.decisions))
+        for place in PlanRules.places { #expect(files.contains { $0.path.hasPrefix(place) }, "\(place) has gone") }
+    }
+
+    @Test
     func `requests are typed`() throws {
         expectNone(try Self.files(in: "Sources").flatMap(AnswerRules.callsByName))
         #expect(
