@@ -102,7 +102,8 @@ final class EventFeed: NotificationSource {
         switch event {
         case .head(let height): heads(to: height, listeners, &piece)
         case .pending(let transactions): pending(transactions, listeners, &piece)
-        case .fault(let record): piece.add(listeners) { writer in writer.value(FaultReport(record).eventJSON) }
+        case .fault(let record):
+            piece.add(listeners) { writer in writer.value(FaultReport(record).withoutStanding.json) }
         case .verdict(let report): piece.add(listeners) { writer in writer.value(VerdictReport.format.write(report)) }
         case .round(let isSealed, let summary):
             piece.add(listeners) { writer in writer.value(CouncilAPI.roundEvent.write((summary, isSealed))) }

@@ -137,10 +137,9 @@ extension RPCContext {
         return { record in
             var report: FaultReport = .init(record)
             report.marks[.drill] = self.isDrill(record)
-            if let (isUndone, isDiscarded) = standing?(record.fault) {
-                report.marks[.undone] = isUndone
-                report.isDiscarded = isDiscarded
-            }
+            guard let (isUndone, isDiscarded) = standing?(record.fault) else { return report.withoutStanding }
+            report.marks[.undone] = isUndone
+            report.isDiscarded = isDiscarded
             return report
         }
     }

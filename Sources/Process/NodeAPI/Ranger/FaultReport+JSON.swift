@@ -7,16 +7,16 @@ extension FaultReport: JSONDocument {
     package static let blank: FaultReport = .init(
         id: .zero, kind: .pair, rule: "", era: 0, height: 0, block: .zero, guilty: [])
 
+    /// The form of an event. A node sends `sealed` only together with `undone` and `discarded`.
+    package var withoutStanding: FaultReport {
+        var report: FaultReport = self
+        for mark in [Mark.sealed, .undone, .discarded] { report.marks[mark] = nil }
+        return report
+    }
+
     package static let format: JSONFormat<Self> = format("Fault", numbers: .quantity)
     /// The form of `faults --json`.
     package static let listedFormat: JSONFormat<Self> = format("ListedFault", numbers: .integer)
-
-    /// The form of a subscription's event, which says nothing about a fault's effect on the chain.
-    package var eventJSON: JSONValue {
-        var report: FaultReport = self
-        report.marks[.sealed] = nil
-        return report.json
-    }
 
     private static func format(_ title: String, numbers: JSONFormat<UInt64>) -> JSONFormat<Self> {
         .object(title, blank: blank) { fields in
