@@ -173,12 +173,12 @@ package struct NetworkOperation: Sendable {
     /// Twins also hold up a recovery, because they would fork the new era.
     private func openFork(shownBy report: PositionReport) -> OpenFork? {
         guard goal == .snapshot || goal == .rollback, plan == nil, let facts = report.node else { return nil }
-        guard !facts.hasTwins else { return .twins }
-        guard phase == .compare, let comparison, report.position?.eraID == targets[0].eraID,
-            case let rivals = comparison.rivals(of: facts.blocks), !rivals.isEmpty
-        else { return nil }
+        guard phase == .compare, let comparison, report.position?.eraID == targets[0].eraID else {
+            return OpenFork(hasTwins: facts.hasTwins)
+        }
         let names: [String] = attendance.entries.map(\.participant.name)
-        return .branches([names[comparison.witness]], rivals.map { names[$0] })
+        let rivals: [String] = comparison.rivals(of: facts.blocks).map { names[$0] }
+        return OpenFork(hasTwins: facts.hasTwins, sides: [[names[comparison.witness]], rivals])
     }
 
     /// A service may change its node between the request and its step.

@@ -10,6 +10,24 @@ package enum OpenFork: Hashable, Sendable, CustomStringConvertible {
     /// Twins have run, and these nodes are down.
     case uncompared([String])
 
+    /// The one test of whether a fork is open. Each caller passes what it has found out.
+    ///
+    /// - Parameters:
+    ///   - sides: The nodes that were compared, grouped by their branch, unless a proven fault explains the difference.
+    ///   - uncompared: The nodes that are down, and have not been compared since twins ran.
+    package init?(hasTwins: Bool, sides: [[String]] = [], uncompared: [String] = []) {
+        let branches: [[String]] = sides.filter { !$0.isEmpty }
+        if hasTwins {
+            self = .twins
+        } else if branches.count > 1 {
+            self = .branches(branches[0], branches[1])
+        } else if !uncompared.isEmpty {
+            self = .uncompared(uncompared)
+        } else {
+            return nil
+        }
+    }
+
     package var description: String {
         switch self {
         case .twins: "twins are running: run `heal` first, and then `recover` if the chain has forked"

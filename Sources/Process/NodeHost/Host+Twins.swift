@@ -47,13 +47,13 @@ extension Host {
     /// The nodes that are down, and have not been compared since twins ran.
     ///
     /// - Parameter lost: The validators that the user has given up.
-    func uncomparedNodes(except lost: [Address]) -> OpenFork? {
-        guard !hasTwins, node.standstill == nil, crew.reader.history.twinsEra == era, let network = doubledKeys.network
-        else { return nil }
-        let names: [String] = network.roster
+    func uncomparedNodes(except lost: [Address]) -> [String] {
+        guard node.standstill == nil, crew.reader.history.twinsEra == era, let network = doubledKeys.network else {
+            return []
+        }
+        return network.roster
             .filter { !lost.contains($0.address) && [.stopped, .paused].contains(network.absence(of: $0.process)) }
             .map(\.name)
-        return names.isEmpty ? nil : .uncompared(names)
     }
 
     private func excludesFork() async -> Bool {

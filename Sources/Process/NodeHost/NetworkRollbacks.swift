@@ -67,7 +67,8 @@ struct NetworkRollbacks: RollbackService {
 
     /// The operation compares only the nodes that respond.
     private func requireComparedNodes(except lost: [Address]) async throws(RPCError) {
-        guard let fork = await host.uncomparedNodes(except: lost) else { return }
+        let uncompared: [String] = await host.uncomparedNodes(except: lost)
+        guard let fork = OpenFork(hasTwins: await host.hasTwins, uncompared: uncompared) else { return }
         throw RPCError(code: RPCError.serverCode, message: fork.description, data: .string("refused"))
     }
 

@@ -55,8 +55,7 @@ extension LocalNetwork {
 
     /// For a snapshot or a reset of the network's files. `NetworkOperation` refuses those that the nodes carry out.
     package func requireNoOpenFork(to action: String) async throws(TestnetError) {
-        let fork: OpenFork? =
-            twins.isEmpty ? await diagnosis().branches.map { .branches($0.sides[0], $0.sides[1]) } : .twins
+        let fork: OpenFork? = .init(hasTwins: !twins.isEmpty, sides: await diagnosis().branches?.sides ?? [])
         if let fork { throw .operation("cannot \(action)", reason: fork.description) }
     }
 
