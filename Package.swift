@@ -508,7 +508,8 @@ let featureSimulators: [Target] = [
             "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
             "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
             "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "FaultCatalog", "Ranger", "Node",
-            "Misconduct", "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
+            "Misconduct", "Plans", "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator",
+            "ShardSimulator",
         ]),
 ]
 
@@ -582,7 +583,7 @@ let featureCommands: [Target] = [
         "ReserveCommands",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "FaultCatalog", "NodeAPI",
-            "Configuration", "ChainClient", "Launcher", "Commands", .arguments,
+            "Configuration", "ChainClient", "Plans", "Launcher", "Commands", .arguments,
         ]),
     // The commands `gateway`, `chaos` and its shrinking.
     shell(

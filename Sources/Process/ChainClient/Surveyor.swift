@@ -40,6 +40,13 @@ package struct Surveyor: Sendable {
     /// Whether a node is known to be stopped or paused.
     package var skipsNodes: Bool { blank.nodes.contains { [.stopped, .paused].contains($0.process) } }
 
+    /// The nodes that `ask` sends a request to.
+    package var askedNodes: [Survey.Node] { blank.nodes.filter(Self.isAsked) }
+
+    private static func isAsked(_ node: Survey.Node) -> Bool {
+        node.failure == nil && [.running, .unknown].contains(node.process)
+    }
+
     /// - Parameter extra: Further requests for a node's batch.
     /// - Returns: Also each node's response. That is nil if the node was not asked.
     package func ask(_ depth: Depth, adding extra: @escaping @Sendable (Survey.Node) -> [RawRequest] = { _ in [] })
@@ -50,7 +57,7 @@ package struct Surveyor: Sendable {
         )
         var survey: Survey = blank
         let batches: [[RawRequest]] = survey.nodes.map { node in
-            guard node.failure == nil, [.running, .unknown].contains(node.process) else { return [] }
+            guard Self.isAsked(node) else { return [] }
             return [status.raw] + (depth == .full ? [records.raw] : []) + extra(node)
         }
         var responses: [Response?] = await send(batches, timeout: timeout)

@@ -46,15 +46,18 @@ package struct NetworkInquiry: Sendable {
             max(0, count ?? .max))
     }
 
-    /// Why no branch of a fork can be kept. All nodes are asked, because the signers of an invalid block may lack its proof.
-    package func objectionToKeepingBranch() async throws(ChainError) -> String? {
-        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+    /// The proofs of all nodes of the present era, because the signers of an invalid block may lack the one against it.
+    ///
+    /// - Throws: Also if a ranger that has responded to the survey fails to list its proofs.
+    package func proofs(in known: Diagnosis? = nil) async throws(ChainError) -> [FaultReport] {
+        let diagnosis: Diagnosis = if let known { known } else { Diagnosis(await surveyor.ask(.status).survey) }
+        let views: [HeightView] = try await ask(diagnosis) { client, answer throws(ChainError) in
             if answer.view.absence == nil { try await answer.view.readProofs(client, verify) }
+        }.map(\.view)
+        if let ranger = views.first(where: { $0.isRanger && $0.absence != nil && diagnosis.isCurrent($0.name) }) {
+            throw .unavailable(reason: "\(ranger.name) has not listed its proofs")
         }
-        let invalid: [FaultReport] = answers.flatMap(\.view.proofs).filter(\.refutesSealedBlock)
-        return invalid.map(\.height).min().map {
-            "a block at height \($0) is proven invalid, so recover from the common block"
-        }
+        return views.flatMap(\.proofs)
     }
 
     /// The unresolved injections first, and otherwise the latest first.

@@ -4,6 +4,7 @@ import Coordination
 import Crypto
 import EthRPC
 import IncidentClient
+import Incidents
 import JSON
 import Logging
 import Node
@@ -93,8 +94,9 @@ struct NetworkRollbacks: RollbackService {
         guard let stop, stop.cause == .fork, stop.height == request.height + 1, head.height >= stop.height else {
             throw .server("this node has no branch of a proven fork after block \(request.height)")
         }
-        if let reason = try await coordinator.inquire({ try await $0.objectionToKeepingBranch() }) {
-            throw .server(reason)
+        // Any client can send this request, so the node does not rely on the checks of `recover`.
+        if let invalid = try await coordinator.inquire({ try await $0.proofs() }).first(where: \.refutesSealedBlock) {
+            throw .server("a block at height \(invalid.height) is proven invalid, so recover from the common block")
         }
         if let service = try coordinator.dependents(for: .rollback).first(where: { !$0.isRelay })?.participant.name {
             throw .server("\(service) may have acted on the other branch, so recover from the common block")

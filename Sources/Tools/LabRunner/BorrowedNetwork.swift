@@ -8,6 +8,7 @@ internal import Incidents
 internal import Lab
 internal import Launcher
 internal import LinkModel
+internal import Plans
 internal import Primitives
 
 /// A network that exists before a scenario, and must be usable after it.
@@ -37,12 +38,18 @@ struct BorrowedNetwork: Sendable {
         try refuse(await differences(from: manifest), "Change the file, or leave out --rpc-url")
         if scenario.sendsTransactions { _ = try network.developmentKeys() }
         try refuse(network.linkFaults().isEmpty ? [] : ["links are disturbed"], "Run \(network.command("heal"))")
-        if let fault = try await NetworkRollback(network).fault() {
+        if let fault = try await recovery()?.fault {
             try refuse([fault.reason], "Run \(network.command("recover --keep-validators"))")
         }
         try refuse(
             await unseated().map { "\($0.name) is not in the council" }, "Run \(network.command("add validator NAME"))")
         try refuse(await pendingFaults().map { "\($0) is pending" }, "Run \(network.command("inject --cancel"))")
+    }
+
+    /// What would end the fault that has halted the chain. Nil if there is none.
+    private func recovery() async throws(TestnetError) -> RecoveryPlan? {
+        try await NetworkRollback(network).plan(
+            RecoveryRequest(keepsValidators: true), orSay: "cannot check for faults")
     }
 
     private func refuse(_ reasons: [String], _ advice: String) throws(TestnetError) {
@@ -91,9 +98,10 @@ struct BorrowedNetwork: Sendable {
 
     /// Waits until all nodes have new blocks, so that no fault is still in progress.
     ///
-    /// - Returns: The fault that has halted the chain instead.
-    func settle(report: (String) -> Void) async throws(TestnetError) -> NetworkRollback.Fault? {
-        var (goal, fault): (Height?, NetworkRollback.Fault?) = (nil, nil)
+    /// - Returns: The recovery from the fault that has halted the chain instead.
+    func settle(report: (String) -> Void) async throws(TestnetError) -> RecoveryPlan? {
+        var goal: Height?
+        var plan: RecoveryPlan?
         var reportAt: ContinuousClock.Instant? = .now + Self.quietWaitMax + scenario.blockTime * Self.settlingBlocks
         try await network.wait(
             within: timeout, every: .milliseconds(200), orSay: "not every node gets new blocks",
@@ -102,7 +110,7 @@ struct BorrowedNetwork: Sendable {
             let running: [NodeRecord] = network.reachableNodes
             let diagnosis: Diagnosis = await network.diagnosis()
             goal = goal ?? diagnosis.head.map { $0 + Self.settlingBlocks }
-            fault = try await NetworkRollback(network).fault()
+            plan = try await recovery()
             let behind: [String] = running.map(\.name).filter { name in
                 !diagnosis.current.contains { $0.name == name && $0.status?.headHeight ?? 0 >= goal ?? .max }
             }
@@ -110,9 +118,9 @@ struct BorrowedNetwork: Sendable {
                 report("waiting for new blocks at \(behind.enumeration); see \(network.command("status"))")
                 reportAt = nil
             }
-            return fault != nil || (!running.isEmpty && behind.isEmpty)
+            return plan != nil || (!running.isEmpty && behind.isEmpty)
         }
-        return fault
+        return plan
     }
 
     // MARK: After
@@ -133,9 +141,9 @@ struct BorrowedNetwork: Sendable {
         await attempt(after: [.inject, .skew]) { _ = try await FaultLab(network).callOff() }
         await attempt(after: [.partition, .delay, .lose]) { try await Links(network).heal() }
         await attempt(after: [.inject, .skew, .partition, .delay, .lose]) {
-            guard let fault = try await settle(report: report) else { return }
-            report("restoring the network: roll back to block \(fault.lastGood)")
-            _ = try await NetworkRollback(network).rollBack(from: fault.lastGood, keepsTransactions: true)
+            guard let plan = try await settle(report: report) else { return }
+            report("restoring the network: roll back to block \(plan.height)")
+            _ = try await NetworkRollback(network).carryOut(plan)
         }
         await attempt(after: [.inject, .recover, .remove]) {
             for node in try await unseated() {

@@ -7,6 +7,7 @@ internal import JSON
 internal import Lab
 internal import Launcher
 internal import NodeAPI
+internal import Plans
 internal import Primitives
 internal import Waiting
 
@@ -16,24 +17,11 @@ extension LabHands {
     private static let rollbackTimeout = Duration.seconds(30)
     private static let pollInterval = Duration.milliseconds(20)
 
-    func recover(keepingValidators: Bool, preferring name: String?, _ step: Int) async throws(TestnetError) {
-        guard let fault = try await NetworkRollback(network).fault() else {
-            throw .operation("cannot recover", reason: "no node has halted because of a fault")
-        }
-        try await rollBack(
-            to: fault.lastGood, without: keepingValidators ? [] : fault.signers, keepsTransactions: true,
-            preferring: name.map(network.record.node), step)
-    }
-
     /// Returns when every node has the first new block.
-    func rollBack(
-        to common: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool = false,
-        preferring preferred: NodeRecord? = nil, _ step: Int
-    ) async throws(TestnetError) {
+    func carryOut(_ plan: RecoveryPlan?, _ step: Int) async throws(TestnetError) {
+        guard let plan else { throw .operation("cannot recover", reason: PlanRefusal.nothingToRecover.reason) }
         notebook.beginRollback()
-        let height: Height = try await NetworkRollback(network).rollBack(
-            from: common, without: guilty, keepsTransactions: keepsTransactions, preferring: preferred
-        ).height
+        let height: Height = try await NetworkRollback(network).carryOut(plan).height
         let clients = network.record.nodes.map { network.client($0) }
         defer { for client in clients { client.close() } }
         try await network.wait(
@@ -48,7 +36,7 @@ extension LabHands {
             }
             return hashes.count == 1 && !hashes.contains(nil)
         }
-        notebook.endRollback(to: height, common: common, byStep: step)
+        notebook.endRollback(to: height, common: plan.common, byStep: step)
     }
 
     /// The highest block of the running nodes.

@@ -6,6 +6,7 @@ internal import Incidents
 internal import Lab
 internal import Launcher
 internal import Misconduct
+internal import Plans
 internal import Platform
 internal import Primitives
 
@@ -75,12 +76,13 @@ struct LabHands: Sendable {
         case .cancel: _ = try await FaultLab(network).callOff()
         case .heal: try await Links(network, keeping: scenario.duplicates).heal()
         case .recover(let keepsValidators, let preferred):
-            try await recover(keepingValidators: keepsValidators, preferring: preferred, number)
+            let request: RecoveryRequest = .init(keepsValidators: keepsValidators, preferred: preferred)
+            try await carryOut(NetworkRollback(network).plan(request), number)
         case .rewind(let height):
             guard let height = height ?? notebook.observations.snapshotHeight else {
                 throw .operation("cannot revert", reason: "there is no snapshot")
             }
-            try await rollBack(to: height, number)
+            try await carryOut(NetworkRollback(network).plan(rollingBackTo: height, keepsTransactions: false), number)
         case .snapshot: act.head = try await head()
         case .feature(let term): try await perform(term, &act, &background)
         case .send(let recipient, let value, let data, let sender, let node):

@@ -5,6 +5,7 @@ internal import Incidents
 internal import JSON
 public import Lab
 public import Launcher
+internal import Plans
 import Primitives
 internal import Waiting
 
@@ -70,7 +71,7 @@ public struct ScenarioRunner: Sendable {
         try await borrowed.requireSuitable(for: manifest())
         let miner: Task<Void, Never>? = try await startMining(on: network)
         defer { miner?.cancel() }
-        if let fault = try await borrowed.settle(report: report) {
+        if let fault = try await borrowed.settle(report: report)?.fault {
             throw .operation("the chain has halted", reason: fault.reason)
         }
         var assessment: Assessment = await runSteps(on: network, hasPast: true, report)

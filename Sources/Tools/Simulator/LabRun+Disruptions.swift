@@ -55,13 +55,18 @@ extension LabRun {
         case .tearVoteLog(let name):
             guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
         case .recover(let keepsValidators, let preferred):
-            if let refusal = recover(keepingValidators: keepsValidators, preferring: preferred, act.step) {
+            let request: RecoveryRequest = .init(keepsValidators: keepsValidators, preferred: preferred)
+            awaitProofs(for: request)
+            if let refusal = carryOut(act.step, { lab throws(PlanRefusal) in try lab.recoveryPlan(request) }) {
                 return refusal
             }
         case .snapshot: act.head = head
         case .rewind(let height):
             guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
-            if let refusal = rollBack(RollbackOrder(height: height, machine: indices[0]), act.step) { return refusal }
+            let refusal: String? = carryOut(act.step) { lab throws(PlanRefusal) in
+                try RecoveryPlan(rollingBackTo: height, keepsTransactions: false, lab.recoveryFacts)
+            }
+            if let refusal { return refusal }
         case .vote(let motion):
             if let refusal = vote(for: motion) { return refusal }
             act.at = seen.now

@@ -2,6 +2,7 @@ import Chain
 import Incidents
 import Lab
 import Node
+import Plans
 import Primitives
 import Ranger
 
@@ -13,54 +14,53 @@ extension LabRun {
         /// The machine that has this block, and gets the record first.
         let machine: Int
         var keepsTransactions: Bool = false
-        var guilty: [Address] = []
-        var commonHeight: Height?
     }
 
-    struct RollbackRefusal: Error {
-        let reason: String
+    var recoveryFacts: RecoveryFacts {
+        var facts: RecoveryFacts = world.recoveryFacts(of: indices)
+        facts.hasTwins = !partition.colluders.isEmpty
+        return facts
     }
 
-    /// - Returns: Why it could not be done, or nil.
-    mutating func recover(keepingValidators: Bool, preferring preferred: String?, _ step: Int) -> String? {
-        // Nodes halt a moment after the fault has become visible, and `recover` waits for their proofs too.
+    /// What `recover` would do now.
+    func recoveryPlan(_ request: RecoveryRequest) throws(PlanRefusal) -> RecoveryPlan {
+        guard let plan = try RecoveryPlan(request, recoveryFacts) else { throw .nothingToRecover }
+        return plan
+    }
+
+    /// Nodes halt a moment after the fault has become visible, and `recover` waits for their proofs too.
+    mutating func awaitProofs(for request: RecoveryRequest) {
+        func isReady(_ facts: RecoveryFacts) -> Bool {
+            facts.diagnosis.current.contains { $0.status?.stopped != nil } && facts.isComplete(for: request)
+        }
         let deadline: Duration = time + World.proofPatience
-        while time < deadline,
-            !running.contains(where: { world.machines[$0].node?.standstill != nil }) || diagnosis.isProvingFork
-        {
+        while time < deadline, !isReady(recoveryFacts) {
             advance()
             observe()
         }
-        do {
-            return rollBack(try recovery(keepingValidators: keepingValidators, preferring: preferred), step)
-        } catch {
-            return error.reason
-        }
     }
 
-    /// What ends the fault that the nodes report now.
-    func recovery(keepingValidators: Bool, preferring preferred: String?) throws(RollbackRefusal) -> RollbackOrder {
-        guard let (stop, witness) = diagnosis.stop else {
-            throw RollbackRefusal(reason: "no node has halted because of a fault")
+    /// Runs the network until every node has the first new block.
+    ///
+    /// - Returns: Why it could not be done, or nil.
+    mutating func carryOut(_ step: Int, _ makePlan: (LabRun) throws(PlanRefusal) -> RecoveryPlan) -> String? {
+        let plan: RecoveryPlan
+        do { plan = try makePlan(self) } catch { return error.reason }
+        let machine: Int = world.coordinator(of: plan)
+        guard let decision = world.decision(for: plan, at: machine) else {
+            return "\(world.name(machine)) has halted, or has no block \(plan.height)"
         }
-        let guide: Int = index(of: preferred ?? witness.name)
-        let head: Height = world.machines[guide].disk.store.tail.height
-        guard preferred == nil || stop.cause == .fork && head >= stop.height else {
-            throw RollbackRefusal(reason: "\(world.name(guide)) has no branch of a proven fork")
-        }
-        return RollbackOrder(
-            height: preferred == nil ? stop.lastGoodHeight : head, machine: guide, keepsTransactions: true,
-            guilty: keepingValidators ? [] : stop.signers, commonHeight: preferred == nil ? nil : stop.lastGoodHeight)
+        return spread(decision, from: machine, common: plan.branch == nil ? nil : plan.common, step)
     }
 
-    func decision(for order: RollbackOrder) throws(RollbackRefusal) -> Decision {
+    func decision(for order: RollbackOrder) throws(PlanRefusal) -> Decision {
         let head: Height = world.machines[order.machine].disk.store.tail.height
-        guard order.height <= head else { throw RollbackRefusal(reason: "there is no block \(order.height)") }
+        guard order.height <= head else { throw PlanRefusal("there is no block \(order.height)") }
         guard
             let decision = world.decision(
-                at: order.machine, back: head - order.height, by: World.decider, without: order.guilty,
-                keepsTransactions: order.keepsTransactions, commonHeight: order.commonHeight)
-        else { throw RollbackRefusal(reason: "the node has halted, or no validator would be left in the council") }
+                at: order.machine, back: head - order.height, by: World.decider,
+                keepsTransactions: order.keepsTransactions)
+        else { throw PlanRefusal("the node has halted") }
         return decision
     }
 
@@ -68,10 +68,14 @@ extension LabRun {
     ///
     /// - Returns: Why it could not be done, or nil.
     mutating func rollBack(_ order: RollbackOrder, _ step: Int) -> String? {
-        let decision: Decision
-        do { decision = try self.decision(for: order) } catch { return error.reason }
-        let height: Height = order.height
-        world.plan(.decided(decision), for: order.machine, at: world.now)
+        do { return spread(try decision(for: order), from: order.machine, common: nil, step) } catch {
+            return error.reason
+        }
+    }
+
+    private mutating func spread(_ decision: Decision, from machine: Int, common: Height?, _ step: Int) -> String? {
+        let height: Height = decision.recovery.height
+        world.plan(.decided(decision), for: machine, at: world.now)
         func hasResumed(_ disk: SimulatedMachine.Disk) -> Bool {
             disk.eras.latest == decision.recovery && disk.store.tail.height > height
         }
@@ -79,8 +83,8 @@ extension LabRun {
             guard seen.now <= scenario.patience else { return "the nodes do not agree on block \(height + 1)" }
             advance()
         }
-        if !order.keepsTransactions { world.resumeTransfers(at: order.machine) }
-        seen.tellRollback(to: height, common: order.commonHeight, byStep: step)
+        if !decision.recovery.keepsTransactions { world.resumeTransfers(at: machine) }
+        seen.tellRollback(to: height, common: common, byStep: step)
         for (place, index) in indices.enumerated() {
             progress[place].blocks = min(progress[place].blocks, world.machines[index].chain.count(through: height))
             progress[place].faults = 0

@@ -30,16 +30,16 @@ extension World {
 
     /// - Returns: False if the machine is off or has halted.
     @discardableResult
-    package mutating func decide(
-        at index: Int, back blocks: Height, without guilty: [Address] = [], keepsTransactions: Bool = true
-    ) -> Bool {
-        guard
-            let decision = decision(
-                at: index, back: blocks, by: Self.decider, without: guilty, keepsTransactions: keepsTransactions)
+    package mutating func decide(at index: Int, back blocks: Height, keepsTransactions: Bool = true) -> Bool {
+        guard let decision = decision(at: index, back: blocks, by: Self.decider, keepsTransactions: keepsTransactions)
         else { return false }
+        submit(decision, to: index)
+        return true
+    }
+
+    mutating func submit(_ decision: Decision, to index: Int) {
         if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.recovery.height)") }
         plan(.decided(decision), for: index, at: now)
-        return true
     }
 
     /// Tells everybody of a decision by somebody whom nobody trusts.

@@ -282,16 +282,4 @@ struct DiagnosisTests {
         let status = NetworkStatus(diagnosis: sample.diagnosis, nodes: nodes, conduct: CouncilConduct())
         #expect([0, 4].map { status.json(of: nodes[$0])["condition"] } == ["no seat", "stopped at 9"])
     }
-
-    @Test func `gives the exact command that recovers the network`() {
-        func commands(guilty count: Int) -> [Substring] {
-            let signers = Sample.addresses.prefix(count).map {
-                NodeRecord(name: "cn", role: .council, address: $0, rpc: .placeholder, listen: .placeholder)
-            }
-            let fault = NetworkRollback.Fault(reason: "", lastGood: 11, signers: signers, areAllMembers: count == 4)
-            return fault.recoveryAdvice { "`\($0)`" }.split(separator: "`").filter { $0.hasPrefix("recover") }
-        }
-        #expect(commands(guilty: 0) == ["recover"] && commands(guilty: 4) == ["recover --keep-validators"])
-        #expect(commands(guilty: 3) == ["recover", "recover --keep-validators"])
-    }
 }

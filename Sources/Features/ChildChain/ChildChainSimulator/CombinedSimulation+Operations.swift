@@ -157,12 +157,12 @@ extension CombinedSimulation {
 
     // MARK: Rollbacks and outages
 
-    mutating func rollBack(_ kind: SimulatedOperation, blocks: Height, without guilty: [Address] = []) -> Bool {
+    mutating func rollBack(_ kind: SimulatedOperation, blocks: Height) -> Bool {
         let era = worlds[0].oracle.eras.identity
         // Two records for the same era would compete.
         guard !operations.started.contains(where: { $0.kind.isRollback }),
-            let machine = kind == .recover ? worlds[0].stoppedMachines.first : worlds[0].operatorMachine,
-            worlds[0].decide(at: machine, back: blocks, without: guilty, keepsTransactions: kind != .revert)
+            let machine = worlds[0].operatorMachine,
+            worlds[0].decide(at: machine, back: blocks, keepsTransactions: kind != .revert)
         else { return false }
         track(kind, on: 0, within: 1) { $0.oracle.eras.identity != era }
         return true

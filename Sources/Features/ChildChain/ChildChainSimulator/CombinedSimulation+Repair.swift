@@ -6,6 +6,7 @@ import ChildChainContracts
 import Crypto
 import EVM
 import Node
+import Plans
 import Primitives
 import Ranger
 import Simulator
@@ -35,17 +36,26 @@ extension CombinedSimulation {
 
     /// `recover`, `recover --keep-validators`, or a rollback to before the invalid block.
     private mutating func recoverRoot() {
-        guard let machine = worlds[0].stoppedMachines.first,
-            let (height, stop) = worlds[0].machines[machine].node?.standstill
-        else { return operations.recoveryTime = nil }
+        guard !worlds[0].stoppedMachines.isEmpty else { return operations.recoveryTime = nil }
         let time = operations.recoveryTime ?? now + .milliseconds(generator.pick(Self.responseMilliseconds))
         (operations.recoveryTime, operations.lastDisturbance) = (time, now)
         guard now >= time else { return }
-        let canRemove = stop.guilty.count < worlds[0].council(at: height + 1, of: machine).members.count
-        let kind: SimulatedOperation = generator.chance(20) ? .revert : .recover
-        let guilty = kind == .recover && canRemove && generator.chance(50) ? stop.guilty : []
-        guard rollBack(kind, blocks: kind == .recover ? 0 : generator.pick(0...3), without: guilty) else { return }
-        worlds[0].log("operator: \(kind.name), removing \(guilty.count.counted("validator"))")
+        guard !generator.chance(20) else {
+            if rollBack(.revert, blocks: generator.pick(0...3)) { worlds[0].log("operator: revert") }
+            return
+        }
+        // Two records for the same era would compete.
+        guard !operations.started.contains(where: { $0.kind.isRollback }) else { return }
+        let era: ChainIdentity = worlds[0].oracle.eras.identity
+        do {
+            let plan: RecoveryPlan = try worlds[0].recoveryPlan(RecoveryRequest(keepsValidators: !generator.chance(50)))
+            guard worlds[0].carryOut(plan) else { return }
+            track(.recover, on: 0, within: 1) { $0.oracle.eras.identity != era }
+            worlds[0].log("operator: recover, removing \(plan.removed.count.counted("validator"))")
+        } catch {
+            // The operator tries again.
+            worlds[0].log("operator: recover is refused: \(error.reason)")
+        }
     }
 
     /// What `up` still has to do for a child: a call and its chain, or no call while it waits. Nil if nothing.

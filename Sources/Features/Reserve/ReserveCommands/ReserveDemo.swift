@@ -8,6 +8,7 @@ import FaultCatalog
 import JSON
 import Launcher
 import NodeAPI
+import Plans
 import Primitives
 
 /// A stablecoin's life, a token issuer that confiscates its backing, and a council that forges its storage.
@@ -94,27 +95,26 @@ struct ReserveDemo {
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
         let mining = Task { try await chain.requestOnce(CheatCodeAPI.mine(nil)) }
         defer { mining.cancel() }
-        var found: NetworkRollback.Fault?
+        var found: RecoveryPlan?
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "no ranger has caught the forgery", "see the logs"
         ) {
             () async throws(TestnetError) in
-            found = try await NetworkRollback(network).fault()
-            return try await !lab.faults().isEmpty && found?.signers.count ?? 0 >= 3
+            found = try await NetworkRollback(network).plan(RecoveryRequest())
+            return try await !lab.faults().isEmpty && found?.removed.count ?? 0 >= 3
         }
-        guard let fault = found else { return }
+        guard let plan = found, let fault = plan.fault else { return }
         let explanation: [String] = try await lab.explanation(nil).answer.lines
         try check(explanation.contains { $0.lowercased().contains(reserve.address.hex) }, "the proof names the reserve")
         narrator.say(
-            "\(fault.signers.map(\.name).enumeration) sealed a wrong RSV balance. The rangers executed the block again:"
+            "\(fault.signerNames.enumeration) sealed a wrong RSV balance. The rangers executed the block again:"
         )
         narrator.say(explanation.prefix { !$0.hasPrefix("rule") }.filter { !$0.isEmpty }.joined(separator: "\n"))
-        try await recover(from: fault)
+        try await recover(by: plan)
     }
 
-    private func recover(from fault: NetworkRollback.Fault) async throws {
-        _ = try await NetworkRollback(network).rollBack(
-            from: fault.lastGood, without: fault.signers, keepsTransactions: true)
+    private func recover(by plan: RecoveryPlan) async throws {
+        _ = try await NetworkRollback(network).carryOut(plan)
         try await reserve.chain.requestOnce(CheatCodeAPI.setIntervalMining(250))
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "Alice's transfer was not included again",

@@ -3,6 +3,7 @@ import Coordination
 import Incidents
 import LinkModel
 import Node
+import Plans
 import Primitives
 
 // `heal` and `rollback`, coordinated by the `NetworkOperation` that nodes run, and the nodes' review of their history.

@@ -1,6 +1,7 @@
 import Chain
 import Incidents
 import Node
+import Plans
 import Primitives
 import Ranger
 
@@ -65,17 +66,34 @@ extension ColluderSimulation {
     /// Repeats the command if the node that gets the record crashes before it has stored it.
     private mutating func applyRecovery() -> RecoveryRecord? {
         while isSound, pass(until: \.isProven) {
-            let keepsValidators: Bool = !lab.diagnosis.canRemoveSigners
+            let request: RecoveryRequest = .init(
+                keepsValidators: !lab.diagnosis.canRemoveSigners, preferred: plan.preferred)
             do {
-                let order: LabRun.RollbackOrder = try lab.recovery(
-                    keepingValidators: keepsValidators, preferring: plan.preferred)
-                if let record = submit(try lab.decision(for: order), to: order.machine) { return record }
+                let recovery: RecoveryPlan = try lab.recoveryPlan(request)
+                let coordinator: Int = lab.world.coordinator(of: recovery)
+                guard let decision = lab.world.decision(for: recovery, at: coordinator) else {
+                    fail("\(lab.world.name(coordinator)) cannot write the recovery record")
+                    return nil
+                }
+                audit(decision.recovery, keepsValidators: request.keepsValidators)
+                if let record = submit(decision, to: coordinator) { return record }
             } catch {
                 fail("the recovery was refused: \(error.reason)")
             }
         }
         fail("the fault is no longer proven: \(lab.diagnosis.text)")
         return nil
+    }
+
+    /// Compares the record with what has really happened, before any node follows it.
+    private mutating func audit(_ record: RecoveryRecord, keepsValidators: Bool) {
+        let firstBad: Height = lab.world.oracle.fork?.height ?? lab.world.oracle.wrongHeight ?? 0
+        let expected: Height = plan.preferred.map { machine($0).chain.lastHeight } ?? max(firstBad, 1) - 1
+        if record.height != expected { fail("the recovery keeps the blocks up to \(record.height), not \(expected)") }
+        for signer in lab.diagnosis.stop?.report.signers ?? []
+        where (record.council.member(signer) != nil) != keepsValidators {
+            fail("the recovery \(keepsValidators ? "removes" : "keeps") the convicted \(signer.short)")
+        }
     }
 
     /// `rollback --keep-transactions` through a node that has followed the recovery.

@@ -7,6 +7,7 @@ import Lab
 import LinkModel
 import Misconduct
 import Node
+import Plans
 import Primitives
 
 extension Simulation {
@@ -146,7 +147,7 @@ private struct DiagnosisSimulation {
         lab.world.disturb(side.flatMap { one in others.map { (one, $0) } }) { $0.isCut = true }
         pass(atMost: .seconds(2))
         if plan.event == .rollback { lab.world.decide(at: anchor, back: plan.depth, keepsTransactions: false) }
-        if plan.event == .recovery { lab.world.decide(at: anchor, back: 0) }
+        if plan.event == .recovery { recover(keepsValidators: true, through: anchor) }
         pass(atMost: .seconds(1))
         for name in plan.stopped + plan.moved { lab.kill(lab.index(of: name)) }
         for name in plan.paused { lab.world.pause(lab.index(of: name)) }
@@ -256,14 +257,17 @@ private struct DiagnosisSimulation {
             // Colluders end their second processes, which would otherwise keep their links.
             for index in plan.event == .fork ? plan.doubled.compactMap(double) : [] { lab.world.powerOff(index) }
             lab.world.changeLinks { $0.heal() }
-        case .recover(let keepsValidators):
-            guard let stop = lab.diagnosis.stop?.report else { return fail("recover is advised without a fault") }
-            let head: Height = lab.world.machines[anchor].disk.store.tail.height
-            let signers: [Address] = keepsValidators ? [] : stop.signers
-            if !lab.world.decide(at: anchor, back: head - min(head, stop.lastGoodHeight), without: signers) {
-                fail("the advised recovery is refused")
-            }
+        case .recover(let keepsValidators): recover(keepsValidators: keepsValidators)
         case .up, .restart, .resync, .remove, .logs: fail("nothing has happened that \(remedy) repairs")
+        }
+    }
+
+    private mutating func recover(keepsValidators: Bool, through machine: Int? = nil) {
+        do {
+            let recovery: RecoveryPlan = try lab.recoveryPlan(RecoveryRequest(keepsValidators: keepsValidators))
+            if !lab.world.carryOut(recovery, through: machine) { fail("nobody could write the recovery record") }
+        } catch {
+            fail("the recovery was refused: \(error.reason)")
         }
     }
 }

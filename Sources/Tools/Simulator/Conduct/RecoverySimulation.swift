@@ -2,8 +2,10 @@ import Chain
 import Crypto
 import EVM
 import FaultCatalog
+import Incidents
 import Misconduct
 import Node
+import Plans
 import Primitives
 import Ranger
 import Validation
@@ -24,7 +26,7 @@ extension Simulation {
 }
 
 /// A fault file that forges through some parts of a block, and what happens between the halt and the recovery.
-private struct RecoveryPlan: CustomStringConvertible {
+private struct ForgeryPlan: CustomStringConvertible {
     enum Channel: String, CaseIterable {
         case state, overrides, rewards, messages, blobs
         /// Those that have no signature, and those that forged KLAY pays for.
@@ -119,7 +121,7 @@ private struct RecoverySimulation {
         return .init(SimulatedNetwork.genesis(members: genesis.council.members, genesis.rules, accounts))
     }()
 
-    let plan: RecoveryPlan
+    let plan: ForgeryPlan
     var world: World
     private var generator: SeededGenerator
     private var requestedOverrides: [Override] = []
@@ -127,7 +129,7 @@ private struct RecoverySimulation {
 
     init(seed: Seed, keepsTrace: Bool) {
         generator = SeededGenerator(seed: ~seed.value)
-        plan = RecoveryPlan(&generator)
+        plan = ForgeryPlan(&generator)
         var scenario: SimulatedScenario = .init(seed: seed)
         (scenario.rangers, scenario.transfers, scenario.safetyPhase) = (2, 8, .seconds(2))
         let fault: FaultDefinition
@@ -174,7 +176,7 @@ private struct RecoverySimulation {
 
     private mutating func recover() {
         let ranger: Int = world.scenario.council
-        guard let (lastGood, stop) = world.machines[ranger].node?.standstill else {
+        guard let (_, stop) = world.machines[ranger].node?.standstill else {
             return fail("no ranger has halted")
         }
         let signers: [Int] = world.machines.indices.filter { stop.guilty.contains(world.machines[$0].address) }
@@ -184,10 +186,16 @@ private struct RecoverySimulation {
         _ = world.run(until: world.now + .milliseconds(500))
         let decider: Int = plan.isDecidedBySigner ? signers[signers.count - 1] : ranger
         // A quorum may have sealed the block with the help of every validator.
-        let removed: [Address] = plan.removesSigners && signers.count < world.scenario.council ? stop.guilty : []
-        guard
-            world.decide(at: decider, back: world.machines[decider].disk.store.tail.height - lastGood, without: removed)
-        else { return fail("nobody could write the recovery record") }
+        let removesSigners: Bool =
+            plan.removesSigners && world.diagnosis(of: Array(world.machines.indices)).canRemoveSigners
+        do {
+            let recovery: RecoveryPlan = try world.recoveryPlan(RecoveryRequest(keepsValidators: !removesSigners))
+            guard world.carryOut(recovery, through: decider) else {
+                return fail("nobody could write the recovery record")
+            }
+        } catch {
+            return fail("the recovery was refused: \(error.reason)")
+        }
         _ = world.run(until: world.now + .milliseconds(generator.pick(100...2_000)))
         if plan.interlude == .signerMissesRecovery { world.boot(signers[0]) }
         let wanted: UInt256 = .init(2 * Self.requestCount)
@@ -217,7 +225,7 @@ private struct RecoverySimulation {
             fail("no user has sent the transaction \(invented.hash.short)")
         }
         let expected: [(Address, UInt256?)] = [
-            (RecoveryPlan.thief.address, nil), (RecoveryPlan.accomplice, nil), (Self.saver, Self.savings),
+            (ForgeryPlan.thief.address, nil), (ForgeryPlan.accomplice, nil), (Self.saver, Self.savings),
             (Self.payee, UInt256(2 * Self.requestCount)),
         ]
         for index in world.machines.indices {

@@ -63,7 +63,7 @@ extension NetworkRollback {
     /// Of the nodes that respond and have followed the latest rollback, and the running ones that do not respond.
     private func latestQueues() async throws(TestnetError) -> (queues: [Queue], failed: [NodeRecord]) {
         try await network.refresh()
-        let nodes: [NodeRecord] = network.record.nodes.filter { network.presence(of: $0) == .running }
+        let nodes: [NodeRecord] = surveyedNodes
         let answers: [ReplayStatus?] = try await together(nodes) { [network] node in
             // The caller accounts for a node that fails here.
             try? await network.chainClient(of: node).request(ReplayAPI.status())

@@ -1,48 +1,16 @@
 internal import ChainAccess
 internal import ChainClient
-internal import FaultProofs
 internal import IncidentClient
 package import Incidents
 internal import JSON
 internal import NodeAPI
 package import Primitives
-internal import Ranger
 
 // What a recovery from a fork needs to know about the branches.
 extension NetworkRollback {
     package func conflicts() async throws(TestnetError) -> Conflicts {
         let inquiry: NetworkInquiry = try FaultLab(network).inquiry()
         return try await onChain { () throws(ChainError) in try await inquiry.conflicts() }
-    }
-
-    /// The proofs against sealed blocks of the present era. The report of a fork names only those who sealed both branches.
-    func invalidBlocks() async throws(TestnetError) -> [FaultReport] {
-        try await FaultLab(network).faults().filter(\.refutesSealedBlock)
-    }
-
-    /// The last block that stays if this node's branch is preferred.
-    package func head(ofBranchAt node: NodeRecord, in diagnosis: Diagnosis) async throws(TestnetError) -> Height {
-        let failure: String = "cannot prefer \(node.name)"
-        guard let stop = diagnosis.stop?.report, stop.cause == .fork else {
-            throw .operation(failure, reason: "the chain has no proven fork")
-        }
-        if let name = network.local?.follower {
-            throw .operation(failure, reason: "\(name) may have acted on the other branch, so recover without --prefer")
-        }
-        try network.requireReachable(node)
-        let inquiry: NetworkInquiry = try FaultLab(network).inquiry()
-        let objection: String? = try await onChain { () throws(ChainError) in
-            try await inquiry.objectionToKeepingBranch()
-        }
-        if let objection { throw .operation(failure, reason: objection) }
-        guard let status = diagnosis.current.first(where: { $0.name == node.name })?.status, status.stopped != nil
-        else {
-            throw .operation(failure, reason: "it has not halted at the fork; see \(network.command("status"))")
-        }
-        guard status.headHeight >= stop.height else {
-            throw .operation(failure, reason: "it has no block of either branch; see \(network.command("conflicts"))")
-        }
-        return status.headHeight
     }
 }
 

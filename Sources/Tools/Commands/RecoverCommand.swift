@@ -6,6 +6,7 @@ import Incidents
 import JSON
 import Launcher
 import NodeAPI
+import Plans
 import Primitives
 import Waiting
 
@@ -43,21 +44,16 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
     func verdict() async throws -> Verdict {
         let network = try await options.open()
         let way = NetworkRollback(network)
-        try way.requireOwnDecision()
-        let preferred: NodeRecord? = try prefer.map(network.record.node)
-        let plan: (Height, [NodeRecord])? = try await plan(way, in: network)
-        var branchHead: Height?
-        if let preferred { branchHead = try await way.head(ofBranchAt: preferred, in: await network.diagnosis()) }
-        guard let (common, guilty) = plan else {
-            return try await reportEarlierRecovery(way, in: network)
+        let lost: [Address] = try without.flatMap { $0.split { $0 == "," || $0 == " " } }.map {
+            try network.record.member(String($0))
         }
-        let (height, names): (Height, String) = (branchHead ?? common, guilty.map(\.name).listing)
-        let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
-        let action: String =
-            prefer.map { "\(dryRun ? "would keep" : "keeping") the branch of \($0) up to block \(height)" }
-            ?? "\(rollBack) to block \(height)"
-        say("\(action)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
-        try warnOfConsequences(removing: guilty, in: network)
+        let request: RecoveryRequest = .init(
+            keepsValidators: keep, lost: lost, preferred: try prefer.map(network.record.node)?.name)
+        guard let plan = try await way.plan(request) else { return try await reportEarlierRecovery(way, in: network) }
+        let guilty: [NodeRecord] = way.records(of: plan.removed)
+        let height: Height = plan.height
+        announce(plan, removing: guilty)
+        try warnOfOlderChildren(in: network)
         let removed: JSONValue = .texts(guilty.map(\.name))
         guard !dryRun else {
             var dropped: [Hash32] = []
@@ -69,15 +65,25 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
                     "recovered": false, "height": .integer(height), "removed": removed, "dropped": .texts(dropped),
                 ])
         }
-        let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.rollBack(from: common, without: guilty, keepsTransactions: true, preferring: preferred)
-        }
+        let outcome = try await interruptible { () throws(TestnetError) in try await way.carryOut(plan) }
         return try await report(outcome, removing: guilty, in: network)
+    }
+
+    private func announce(_ plan: RecoveryPlan, removing guilty: [NodeRecord]) {
+        if let fault = plan.fault {
+            say("\(fault.reason)\(fault.signers.isEmpty ? "" : "; signed by \(fault.signerNames.listing)")")
+        }
+        let action: String =
+            plan.branch.map { "\(dryRun ? "would keep" : "keeping") the branch of \($0.node) up to block \($0.head)" }
+            ?? "\(dryRun ? "would roll back" : "rolling back") to block \(plan.height)"
+        let removal: String = " and \(dryRun ? "remove" : "removing") \(guilty.map(\.name).listing) from the council"
+        say(action + (guilty.isEmpty ? "" : removal))
+        for warning in plan.warnings { Console.complain("\(warning)\n") }
     }
 
     /// An earlier command may have ended before its replay did.
     private func reportEarlierRecovery(_ way: NetworkRollback, in network: any NetworkView) async throws -> Verdict {
-        say("nothing to recover from: no node has halted because of a fault")
+        say("nothing to recover from: \(PlanRefusal.nothingToRecover.reason)")
         let diagnosis: Diagnosis = await network.diagnosis()
         if diagnosis.cause != nil { say(network.pastable(diagnosis.text)) }
         let document: JSONValue = ["recovered": false, "height": .null, "removed": .array([]), "dropped": .array([])]
@@ -89,13 +95,7 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
         return Verdict(replay.isComplete ? .yes : .unknown, document: document.setting(fields))
     }
 
-    private func warnOfConsequences(removing guilty: [NodeRecord], in network: any NetworkView) throws {
-        let away: [String] = network.record.council.filter {
-            network.presence(of: $0) != .running && !guilty.contains($0)
-        }.map(network.describePresence)
-        if !guilty.isEmpty, !away.isEmpty {
-            Console.complain("warning: the smaller council may make no block, because \(away.enumeration)\n")
-        }
+    private func warnOfOlderChildren(in network: any NetworkView) throws {
         for name in network.descendantNames where try !network.descendant(name).rules().hasTreeRules {
             Console.complain(
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
@@ -149,64 +149,4 @@ struct RecoverCommand: ActionCommand, FormattedCommand {
     private static let recollectionTimeout: Duration = .seconds(10)
     /// With more removed validators, one stands for all in the advice.
     private static let advicesMax: Int = 8
-
-    /// The last block to keep, and the validators to remove. Nil if there is nothing to do.
-    private func plan(_ way: NetworkRollback, in network: any NetworkView) async throws -> (Height, [NodeRecord])? {
-        let lost: [NodeRecord] = try way.validators(
-            named: without.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) })
-        guard let fault = try await way.fault(ignoring: lost) else {
-            return lost.isEmpty ? nil : (try await way.lastBlock(continuingWithout: lost), lost)
-        }
-        if !keep { try await way.requireProof(of: fault) }
-        let names: String = fault.signers.map(\.name).listing
-        say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
-        if !lost.isEmpty, !keep { try await way.requireSurvivor(without: fault.signers + lost, lost: lost) }
-        guard keep || !fault.areAllMembers else {
-            throw TestnetError.operation(
-                "no validator would be left in the council",
-                reason: "run \(network.command("recover --keep-validators")) to keep all validators")
-        }
-        let guilty: [NodeRecord] = keep ? [] : fault.signers
-        return (fault.lastGood, guilty + lost.filter { !guilty.contains($0) })
-    }
-}
-
-struct RollbackCommand: ActionCommand, FormattedCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "rollback", abstract: "Roll back the chain to an earlier block and continue from there.",
-        discussion: "Stopped nodes roll back when they start again.")
-
-    @Argument(help: "The last block to keep.")
-    var height: UInt64
-    @Flag(help: "Run the transactions of the discarded blocks again, as `recover` does.")
-    var keepTransactions = false
-    @OptionGroup var options: NetworkOptions
-    @OptionGroup var format: FormatOptions
-
-    func verdict() async throws -> Verdict {
-        let network: any NetworkView = try await options.open()
-        let way = NetworkRollback(network)
-        let (height, keeps) = (height, keepTransactions)
-        let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.rollBack(from: height, keepsTransactions: keeps)
-        }
-        say(outcome.text(of: "rolled back to"))
-        outcome.replay.tell(of: "the discarded blocks", in: network)
-        await network.updateDisruptionBudget { say($0) }
-        return Verdict(outcome.replay.isComplete ? .yes : .unknown, document: .object(outcome.fields))
-    }
-}
-
-extension NetworkRollback.Outcome {
-    fileprivate var fields: [String: JSONValue] {
-        replay.fields.merging(["height": .integer(height), "absent": absent.json]) { _, own in own }
-    }
-
-    fileprivate var nodes: String {
-        absent.isEmpty ? "every running node" : "every node except \(absent.text)"
-    }
-
-    fileprivate func text(of action: String) -> String {
-        "\(action) block \(height) on \(nodes) in \(duration.seconds(digits: 2)) s"
-    }
 }
