@@ -2,6 +2,7 @@ import ABI
 import Chain
 import ChainAccess
 import Crypto
+import EVM
 import FaultCatalog
 import Governance
 import Incidents

@@ -1,6 +1,7 @@
 import Chain
 import Incidents
 import Lab
+import LinkModel
 import Plans
 import Primitives
 
