@@ -80,12 +80,19 @@ public struct FaultReport: Sendable, Hashable {
     ///
     /// - Throws: If the proof shows something other than the report says.
     package func confirmed(by fault: ProvenFault) throws(ReportMismatch) -> FaultReport {
-        guard (kind, rule, era, height, block) == (fault.kind, fault.rule, fault.era, fault.height, fault.block),
-            Set(guilty) == Set(fault.guilty), marks[.sealed] ?? fault.isSealed == fault.isSealed
-        else { throw ReportMismatch(proven: fault.headline) }
+        if let mismatch = mismatch(with: FaultReport(id, fault)) { throw mismatch }
         var report: FaultReport = self
         report.describe(fault)
         return report
+    }
+
+    /// Nil if it states the same facts as a report that is confirmed already.
+    package func mismatch(with proven: FaultReport) -> ReportMismatch? {
+        let isSame: Bool =
+            (kind, rule, era, height, block) == (proven.kind, proven.rule, proven.era, proven.height, proven.block)
+            && Set(guilty) == Set(proven.guilty)
+            && marks[.sealed] ?? proven.isSealed == proven.isSealed
+        return isSame ? nil : ReportMismatch(proven: proven.headline)
     }
 }
 

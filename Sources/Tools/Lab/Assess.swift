@@ -103,19 +103,16 @@ struct Comparison {
 
     var accusationsOfTheHonest: [String] {
         let accusations: [String] = seen.unexplainedAccusations.map { observed, accused in
-            "\(observed.report.holder) accuses \(seen.name(of: accused) ?? "\(accused)"), which is honest: \(observed.report.code)"
+            let name: String = seen.name(of: accused) ?? "\(accused)"
+            return "\(observed.report.holder) accuses \(name), which is honest: \(observed.report.code)"
         }
+        let reports: [FaultReport] = seen.faults.map(\.report)
         // A fork across rounds may convict only by the votes at its height or above.
-        let empty: [String] = seen.faults.filter { observed in
-            observed.report.guilty.isEmpty
-                && !(observed.report.kind == .fork
-                    && seen.faults.contains {
-                        $0.report.kind == .pair && $0.report.era == observed.report.era
-                            && $0.report.height >= observed.report.height
-                    })
-        }.map {
-            "\($0.report.holder) reports a fault with no guilty validator: \($0.report.code)"
-        }
+        let empty: [String] = reports.filter { report in
+            report.guilty.isEmpty
+                && !(report.kind == .fork
+                    && reports.contains { $0.kind == .pair && $0.era == report.era && $0.height >= report.height })
+        }.map { "\($0.holder) reports a fault with no guilty validator: \($0.code)" }
         return (accusations + empty).distinct
     }
 

@@ -188,10 +188,6 @@ public struct Observations: Sendable, Hashable {
 
 // Telling. Each keeps what is new and forgets the rest. After a restart, a node's faults, counts and notices are new.
 extension Observations {
-    private func isKnown<Entry>(_ entries: [Entry], _ isSame: (Entry) -> Bool) -> Bool {
-        entries.contains(where: isSame)
-    }
-
     mutating func add<Entry>(_ entry: Entry, to entries: WritableKeyPath<Self, [Entry]>) {
         if admits(besides: self[keyPath: entries].count) { self[keyPath: entries].append(entry) }
         revision += 1
@@ -225,15 +221,13 @@ extension Observations {
     }
 
     public mutating func tell(_ observed: ObservedFault) {
-        let lifetime = lifetime(of: observed.report.holder)
-        guard
-            !isKnown(
-                faults,
-                {
-                    $0.report.holder == observed.report.holder && $0.report.id == observed.report.id
-                        && lifetime.contains($0.at)
-                })
-        else { return }
+        let report: FaultReport = observed.report
+        let lifetime = lifetime(of: report.holder)
+        let isKnown: Bool = faults.contains {
+            $0.report.id == report.id && $0.report.holder == report.holder && lifetime.contains($0.at)
+        }
+        guard !isKnown else { return }
+        for index in proofs.indices { proofs[index].compare(with: report) }
         var observed: ObservedFault = observed
         observed.rollbacks = rollbacks.count
         add(observed, to: \.faults)
@@ -241,7 +235,9 @@ extension Observations {
     }
 
     public mutating func tell(_ proof: ProofCheck) {
-        guard !isKnown(proofs, { $0.id == proof.id }) else { return }
+        guard !proofs.contains(where: { $0.id == proof.id }) else { return }
+        var proof: ProofCheck = proof
+        for observed in faults { proof.compare(with: observed.report) }
         add(proof, to: \.proofs)
     }
 

@@ -25,8 +25,8 @@ public struct ProofCheck: Sendable, Hashable {
     public let byteCount: Int
     /// How long the check took. Nil in the simulator.
     public let verifying: Duration?
-    /// Why the proof does not confirm the report. Nil if it does.
-    public let refusal: String?
+    /// Why the proof does not confirm what the nodes have reported under its id. Nil if it does.
+    public private(set) var refusal: String?
 
     public init(of report: FaultReport, byteCount: Int, verifying: Duration?, refusal: String?) {
         self.report = report
@@ -36,4 +36,9 @@ public struct ProofCheck: Sendable, Hashable {
     }
 
     public var id: Hash32 { report.id }
+
+    /// A proof is fetched from one node, and a culprit may report something else under the same id.
+    mutating func compare(with other: FaultReport) {
+        if other.id == id, refusal == nil { refusal = other.mismatch(with: report)?.description }
+    }
 }

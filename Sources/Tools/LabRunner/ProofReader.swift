@@ -40,49 +40,45 @@ struct ProofReader {
                 return notebook.observations
             }
             tried.insert(observed)
+            let report: FaultReport = observed.report
             do throws(TestnetError) {
-                let proof = try await read(observed)
-                notebook.tell { if let proof { $0.tell(proof) } else { $0.droppedProofs.insert(observed.report.id) } }
+                let proof = try await read(report)
+                notebook.tell { if let proof { $0.tell(proof) } else { $0.droppedProofs.insert(report.id) } }
             } catch {
-                failures.append(
-                    (
-                        observed.report.id,
-                        "cannot read proof \(observed.report.id.short) from \(observed.report.holder): \(error)"
-                    ))
+                failures.append((report.id, "cannot read proof \(report.id.short) from \(report.holder): \(error)"))
             }
         }
     }
 
-    /// The proof must show what the nodes have reported under its id, because a culprit may have passed that on.
-    private func verdict(on evidence: Bytes, of id: Hash32) async -> (took: Duration?, refusal: String?) {
+    /// The proof must show what the node has reported, because a culprit may have passed that on.
+    private func verify(_ evidence: Bytes, of report: FaultReport, byteCount: Int) async -> ProofCheck {
+        var took: Duration?
         do {
             // Once for the caches, once for the clock.
             _ = try await check(evidence)
-            let (fault, took): (ProvenFault, Duration) = try await check(evidence)
-            for other in notebook.observations.faults where other.report.id == id {
-                do { _ = try other.report.confirmed(by: fault) } catch { return (took, error.description) }
-            }
-            return (took, nil)
-        } catch { return (nil, error.readableDescription) }
+            let result: (fault: ProvenFault, took: Duration) = try await check(evidence)
+            took = result.took
+            let confirmed: FaultReport = try report.confirmed(by: result.fault)
+            return ProofCheck(of: confirmed, byteCount: byteCount, verifying: took, refusal: nil)
+        } catch {
+            return ProofCheck(of: report, byteCount: byteCount, verifying: took, refusal: error.readableDescription)
+        }
     }
 
     /// Nil if the node has dropped the proof, and a later one of the same rule stands in for it.
-    private func read(_ observed: ObservedFault) async throws(TestnetError) -> ProofCheck? {
-        let node = try network.record.node(observed.report.holder)
+    private func read(_ report: FaultReport) async throws(TestnetError) -> ProofCheck? {
+        let node = try network.record.node(report.holder)
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            guard let fault = try await client.faultWithProof(observed.report.id), let evidence = fault.evidence else {
-                let isRepeated: Bool = notebook.observations.faults.contains {
-                    ($0.report.rule, $0.report.guilty) == (observed.report.rule, observed.report.guilty)
-                        && $0.report.height > observed.report.height
+            guard let served = try await client.faultWithProof(report.id), let evidence = served.evidence else {
+                let isRepeated: Bool = notebook.observations.faults.map(\.report).contains {
+                    ($0.rule, $0.guilty) == (report.rule, report.guilty) && $0.height > report.height
                 }
                 if isRepeated, try await client.call(RangerAPI.status()).droppedFaults > 0 { return nil }
                 throw .malformed(node.rpc, reason: "it returned no proof")
             }
-            let (took, refusal): (Duration?, String?) = await verdict(on: evidence, of: observed.report.id)
-            return ProofCheck(
-                of: observed.report, byteCount: Int(clamping: fault.proofSize), verifying: took, refusal: refusal)
+            return await verify(evidence, of: report, byteCount: Int(clamping: served.proofSize))
         } catch {
             throw .unanswered(node: node.name, error)
         }

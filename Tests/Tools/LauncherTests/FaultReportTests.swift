@@ -61,6 +61,19 @@ struct FaultReportTests {
         #expect(reports.onePerProof == [reports[0], reports[2]])
     }
 
+    @Test(arguments: [true, false], [true, false])
+    func `a checked proof verifies no other report under its id`(isCheckedFirst: Bool, isHonest: Bool) {
+        var second: FaultReport = report
+        if !isHonest { second.guilty = [Address(Bytes(repeating: 1, count: 20))] }
+        let check: ProofCheck = .init(of: report, byteCount: 1, verifying: nil, refusal: nil)
+        var seen: Observations = .init(nodes: [])
+        seen.tell(ObservedFault(report, heldBy: "rn1", at: .zero))
+        if isCheckedFirst { seen.tell(check) }
+        seen.tell(ObservedFault(second, heldBy: "rn2", at: .zero))
+        if !isCheckedFirst { seen.tell(check) }
+        #expect(seen.verifiedFaults.count == (isHonest ? 2 : 0))
+    }
+
     @Test func `what the lab observes does not depend on whether a rollback came before its reading`() {
         var late: FaultReport = report
         late.isDiscarded = true
