@@ -19,7 +19,7 @@ extension LabHands {
 
     /// Returns when every node has the first new block.
     func carryOut(_ plan: RecoveryPlan?, _ step: Int) async throws(TestnetError) {
-        guard let plan else { throw .operation("cannot recover", reason: PlanRefusal.nothingToRecover.reason) }
+        guard let plan else { throw .refused("cannot recover", reason: PlanRefusal.nothingToRecover.reason) }
         notebook.beginRollback()
         let height: Height = try await NetworkRollback(network).carryOut(plan).height
         let clients = network.record.nodes.map { network.client($0) }
@@ -50,32 +50,37 @@ extension LabHands {
         let key: AccountKey = try network.developmentKeys()[sender ?? ScenarioNetwork.sender]
         let chain: ChainClient =
             if let node { network.chainClient(of: try network.record.node(node)) } else { try shared.client() }
-        if let failure = await failure(of: { try await chain.send(call, from: key) }) {
-            throw .operation("the transaction did not succeed", reason: failure)
+        if let error = await error(of: { try await chain.send(call, from: key) }) {
+            throw .operation("the transaction did not succeed", reason: error.readableDescription)
         }
     }
 
     /// Returns when the result is in force.
     func vote(for motion: CouncilMotion) async throws(TestnetError) {
-        let failure: String? = await failure { try await hooks.decide(motion, on: network) }
-        if let failure { throw .operation("the vote did not pass", reason: failure) }
+        guard let error = await error(of: { try await hooks.decide(motion, on: network) }) else { return }
+        if let refusal = error as? TestnetError, refusal.isRefusal { throw refusal }
+        throw .operation("the vote did not pass", reason: error.readableDescription)
     }
 
     /// Runs `work` until the scenario's timeout.
     ///
     /// - Returns: Why it did not succeed, or nil.
-    func failure(of work: @escaping @Sendable () async throws -> Void) async -> String? {
-        await withTaskGroup(of: String?.self) { group in
+    func error(of work: @escaping @Sendable () async throws -> Void) async -> (any Error)? {
+        await withTaskGroup(of: (any Error)?.self) { group in
             group.addTask {
-                do { try await work() } catch { return error.readableDescription }
+                do { try await work() } catch { return error }
                 return nil
             }
             group.addTask {
                 await pause(max(.zero, scenario.patience - notebook.now))
-                return "it did not finish within the scenario's timeout"
+                return ScenarioTimeout()
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
     }
+}
+
+private struct ScenarioTimeout: Error, CustomStringConvertible {
+    let description: String = "it did not finish within the scenario's timeout"
 }

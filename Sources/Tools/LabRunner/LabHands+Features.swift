@@ -13,8 +13,8 @@ extension LabHands {
         guard let action = term.body as? any ScenarioAction else {
             throw .operation("cannot run \(term.name)", reason: "it is not an action")
         }
-        if let failure = await failure(of: { try await action.perform(on: shared) }) {
-            throw .operation("\(term.name) did not succeed", reason: failure)
+        if let error = await error(of: { try await action.perform(on: shared) }) {
+            throw .operation("\(term.name) did not succeed", reason: error.readableDescription)
         }
         let effects = shared.takeEffects()
         act.culprits = effects.culprits

@@ -41,7 +41,7 @@ struct LabHands: Sendable {
             try await perform(scenario.steps[step], step, &act, &background)
         } catch {
             act.refusal = error.description
-            isRefusal = notebook.now <= scenario.patience
+            isRefusal = error.isRefusal
         }
         if isRefusal { notebook.cancelRollback() }
         notebook.tell { $0.tell(act, of: scenario.steps[step], isRefusal: isRefusal) }

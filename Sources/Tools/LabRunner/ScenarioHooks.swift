@@ -20,6 +20,6 @@ package struct ScenarioHooks: Sendable {
         case .remove(let name): redundancy = try await council.voteOut(name)
         case .set(let parameter, let values): try await network.vote(on: parameter, for: values)
         }
-        if let redundancy { throw .operation("cannot vote", reason: redundancy) }
+        if let redundancy { throw .refused("cannot vote", reason: redundancy) }
     }
 }

@@ -52,7 +52,7 @@ public struct Links: Sendable {
         let lock: FolderLock = try FolderLock(launched.folder)
         defer { _ = lock }
         try await launched.resumeCopiedNodes()
-        try await launched.requireRoomForTwins(of: colluders)
+        try await launched.checkTwins(of: partition.colluders)
         let program: String = if let executable { executable } else { try ThisProgram.path() }
         try await launched.removeTwins(except: duplicates.filter { !partition.twins.contains($0) })
         do throws(TestnetError) {

@@ -5,6 +5,7 @@ internal import Coordination
 internal import Incidents
 internal import JSON
 internal import NodeAPI
+internal import Plans
 internal import Platform
 internal import Primitives
 internal import Waiting
@@ -29,27 +30,10 @@ extension LocalNetwork {
             .sorted()
     }
 
-    /// Refuses colluders that could not fork this chain, or whose fork would reach beyond it.
-    func requireRoomForTwins(of colluders: [NodeRecord]) async throws(TestnetError) {
-        func refuse(_ reason: String) throws(TestnetError) -> Never {
-            throw .operation("cannot start twins", reason: reason)
-        }
-        if hasParent {
-            try refuse("both branches of a child chain would send checkpoints and withdrawals to its parent")
-        }
-        if let name = follower {
-            try refuse("\(name) follows this chain, and would act on a branch that may be discarded")
-        }
-        if try rules().economy != nil {
-            try refuse("on a chain with an economy, they would spend from the colluders' accounts")
-        }
-        let diagnosis: Diagnosis = await diagnosis()
-        if let stop = diagnosis.stop?.report { try refuse("\(stop.reason); run \(command("recover")) first") }
-        for node in colluders {
-            try requireReachable(node)
-            if diagnosis.leader?.status?.council.contains(node.address) != true {
-                try refuse("\(node.name) is not a validator of the council")
-            }
+    func checkTwins(of colluders: [String]) async throws(TestnetError) {
+        let rules: ChainRules = try rules()
+        try plan(from: await diagnosis(), orSay: "cannot start twins") { diagnosis throws(PlanRefusal) in
+            try TwinPlan.check(colluders: colluders, under: rules, follower: follower, in: diagnosis)
         }
     }
 

@@ -42,6 +42,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
     case unanswered(node: String, RPCClientError)
     case wrongAnswer(node: String, method: String, expected: String, found: String)
     case operation(String, reason: String)
+    /// The state of the network rules the operation out. Nothing has been changed.
+    case refused(String, reason: String)
     /// A demo has checked this claim, and found it false.
     case falseClaim(String)
     /// Reading the chain or sending a transaction failed.
@@ -98,7 +100,7 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         case .unanswered(let node, let error): "\(node): \(error)"
         case .wrongAnswer(let node, let method, let expected, let found):
             "\(node): \(method): expected \(expected), found \(found)"
-        case .operation(let what, let reason): "\(what): \(reason)"
+        case .operation(let what, let reason), .refused(let what, let reason): "\(what): \(reason)"
         case .falseClaim(let claim): "the demo failed: expected that \(claim)"
         case .chain(let error): error.description
         }
@@ -106,6 +108,14 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
 }
 
 extension TestnetError {
+    /// Whether a plan or a node has turned the request down, as opposed to a timeout or a failure halfway.
+    package var isRefusal: Bool {
+        switch self {
+        case .refused, .unanswered(_, .refused): true
+        default: false
+        }
+    }
+
     /// Why `node` has not done what it was told: a network may have been made without faults on purpose.
     static func disobeyed(_ node: NodeRecord, _ error: RPCClientError) -> TestnetError {
         guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else {

@@ -118,6 +118,7 @@ extension LabRun {
             case .set(let parameter, let values): .set(parameter, values, from: 0)
             }
         let call: ContractCall = .init(to: SystemAddress.council, data: decision.vote(agrees: true))
+        hasSubmitted = true
         var due: Duration = time
         while case let state = state(for: decision, at: entry), !state.isInForce(decision) {
             if time >= due {

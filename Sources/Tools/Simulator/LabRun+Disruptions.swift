@@ -15,10 +15,9 @@ import Ranger
 extension LabRun {
     mutating func act(_ step: Int) {
         var act = Observations.Act(step: step, at: seen.now, effect: nil)
+        hasSubmitted = false
         if step == skippedStep { act.effect = seen.now } else { act.refusal = perform(scenario.steps[step], &act) }
-        // Any other failure of a simulated action is a timeout, or an oracle's objection.
-        let isRefusal: Bool = act.refusal != nil && seen.now <= scenario.patience && world.oracle.violation == nil
-        seen.tell(act, of: scenario.steps[step], isRefusal: isRefusal)
+        seen.tell(act, of: scenario.steps[step], isRefusal: act.refusal != nil && !hasSubmitted)
     }
 
     /// - Returns: Why it could not be done, or nil.
@@ -102,8 +101,10 @@ extension LabRun {
     ///
     /// - Returns: Why it could not be done, or nil.
     private mutating func divide(_ new: Partition) -> String? {
-        if let name = new.colluders.first(where: { !running.contains(index(of: $0)) }) {
-            return "\(name) is not running"
+        if !new.colluders.isEmpty {
+            do {
+                try TwinPlan.check(colluders: new.colluders, under: world.genesis.rules, follower: nil, in: diagnosis)
+            } catch { return error.reason }
         }
         for machine in world.machines.indices.dropFirst(indices.count)
         where partition.colluders.contains(original(of: machine)) {

@@ -75,6 +75,7 @@ extension LabRun {
 
     private mutating func spread(_ decision: Decision, from machine: Int, common: Height?, _ step: Int) -> String? {
         let height: Height = decision.recovery.height
+        hasSubmitted = true
         world.plan(.decided(decision), for: machine, at: world.now)
         func hasResumed(_ disk: SimulatedMachine.Disk) -> Bool {
             disk.eras.latest == decision.recovery && disk.store.tail.height > height

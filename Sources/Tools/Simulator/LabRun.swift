@@ -96,6 +96,8 @@ struct LabRun {
     var nextTransfer = Duration.zero
     /// For a control: this step does nothing.
     var skippedStep: Int?
+    /// Whether the latest step has sent votes or a recovery record. If it fails after that, it was not refused.
+    var hasSubmitted: Bool = false
     /// The present one.
     var partition: Partition = .init([])
 

@@ -137,9 +137,9 @@ public struct NetworkRollback: Sendable {
             return .operation("the rollback to block \(height) is incomplete", reason: advice)
         }
         guard rejection.kind == .unknownMethod else {
-            return .operation(
-                rejection.data == "incomplete" ? "the rollback is incomplete" : "cannot roll back",
-                reason: rejection.message)
+            return rejection.data == "incomplete"
+                ? .operation("the rollback is incomplete", reason: rejection.message)
+                : .refused("cannot roll back", reason: rejection.message)
         }
         return .operation(
             "this network cannot roll back",

@@ -11,7 +11,7 @@ extension NetworkView {
         do { return try make(diagnosis) } catch {
             guard diagnosis.leader != nil else { throw unavailable() }
             let advice: String = error.remedy?.arguments.map { "; run \(command($0))" } ?? ""
-            throw .operation(complaint, reason: pastable(error.reason) + advice)
+            throw .refused(complaint, reason: pastable(error.reason) + advice)
         }
     }
 }

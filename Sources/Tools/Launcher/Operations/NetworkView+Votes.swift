@@ -62,8 +62,14 @@ extension NetworkView {
     }
 
     func confirm(_ request: CouncilChange.Request, orSay complaint: String) async throws(TestnetError) {
-        try plan(from: await diagnosis(), orSay: complaint) { diagnosis throws(PlanRefusal) in
-            try CouncilChange.confirm(request, in: diagnosis)
+        do throws(TestnetError) {
+            try plan(from: await diagnosis(), orSay: complaint) { diagnosis throws(PlanRefusal) in
+                try CouncilChange.confirm(request, in: diagnosis)
+            }
+        } catch {
+            // The vote has passed, so this is no refusal.
+            guard case .refused(_, let reason) = error else { throw error }
+            throw .operation(complaint, reason: reason)
         }
     }
 
