@@ -574,7 +574,7 @@ let featureCommands: [Target] = [
     shell(
         "PlasmaCommands",
         uses: [
-            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "FaultCatalog",
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "PlasmaAgents",
             "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher",
             "LabRunner", "Commands", "PlasmaSimulator", .arguments,
         ], excluding: ["Dashboard"]),
@@ -816,7 +816,7 @@ let nodeTests: [Target] = [
         "MisconductTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Consensus", "FaultCatalog",
-            "Node", "Misconduct", "SampleChain",
+            "Node", "Incidents", "Misconduct", "SampleChain",
         ]),
 ]
 
@@ -877,9 +877,9 @@ let toolsTests: [Target] = [
         uses: [
             "Plans",
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "EVM", "Chain",
-            "FaultProofs", "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Network",
-            "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner",
-            .nio, .nioPosix, .nioHTTP1,
+            "FaultProofs", "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
+            "Network", "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load",
+            "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests("SignalTests", uses: ["Launcher"]),
     tests(

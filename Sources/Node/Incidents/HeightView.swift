@@ -48,8 +48,9 @@ extension [HeightView] {
     }
 
     /// A blob counts as unavailable only while it is.
-    var evidence: FaultEvidence {
-        var evidence: FaultEvidence = .init()
+    package var evidence: FaultEvidence {
+        var evidence: FaultEvidence = .init(nodes: map { ($0.name, $0.address) })
+        evidence.haltedNodes = filter(\.hasHalted).map(\.address)
         evidence.signs = MergedConduct(compactMap(\.conduct)).signs
         for view in self {
             let lacking: [FaultSign] = view.blocksLackingBlobs.map {

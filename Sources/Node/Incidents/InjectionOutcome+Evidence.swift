@@ -14,7 +14,7 @@ extension InjectionOutcome {
         return isUnattributed || injection.isCensorship ? node == injection.actor ?? node : culprits.contains(node)
     }
 
-    private func isInEra(_ era: UInt64?) -> Bool { injection.era == nil || era ?? injection.era == injection.era }
+    private func isInEra(_ era: UInt64?) -> Bool { era == nil || era == injection.era }
 
     /// Whether it is the very proof that the table of faults or the fault file expects.
     func isExpected(_ proof: FaultReport) -> Bool {
@@ -97,6 +97,16 @@ extension InjectionOutcome {
         case .notice:
             seen == height && (injection.level == .conduct || sign.round ?? injection.round == injection.round)
                 && (blocks.isEmpty || sign.block.map(blocks.contains) != false)
+        }
+    }
+}
+
+extension Sequence<InjectionOutcome> {
+    /// Whether one of the injections has ordered the fault. Only such a fault is excused once a rollback has undone it.
+    package func explain(_ proof: FaultReport) -> Bool {
+        contains { outcome in
+            outcome.turns.contains { $0.covers(proof) }
+                || !proof.guilty.isEmpty && proof.guilty.allSatisfy { outcome.excuses($0, for: proof) }
         }
     }
 }

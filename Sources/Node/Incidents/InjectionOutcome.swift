@@ -1,7 +1,7 @@
 import FaultCatalog
 public import Primitives
 
-/// The order of one injection, and what the nodes have recorded about it. `Judgment` weighs that against the evidence.
+/// What the nodes have done for one injection, according to their own records. `Judgment` weighs that against the evidence.
 public struct InjectionOutcome: Sendable, Hashable {
     public typealias Miss = (node: Address, reason: String, cause: InjectionRecord.MissCause)
 
@@ -18,10 +18,17 @@ public struct InjectionOutcome: Sendable, Hashable {
         self.init(records, isUnattributed: records.allSatisfy { $0.culprits == nil && $0.status == .bystander })
     }
 
+    public init(_ record: InjectionRecord) {
+        injection = record
+        turn = [record]
+        records = [record]
+        isUnattributed = false
+    }
+
     private init?(_ records: [InjectionRecord], isUnattributed: Bool) {
         let turns: [[InjectionRecord]] = Self.turns(in: records)
         let turn: [InjectionRecord] = turns.first(where: Self.hasOccurred) ?? turns.last ?? []
-        guard let first = turn.first(where: \.hasMisbehaved) ?? turn.max(by: { $0.era ?? 0 < $1.era ?? 0 })
+        guard let first = turn.first(where: \.hasMisbehaved) ?? turn.max(by: { $0.era < $1.era })
         else { return nil }
         (injection, self.turn, self.records, self.isUnattributed) = (first, turn, records, isUnattributed)
     }
@@ -42,16 +49,8 @@ public struct InjectionOutcome: Sendable, Hashable {
 
     /// One for each injection, the latest first.
     public static func all(in records: [InjectionRecord]) -> [InjectionOutcome] {
-        var groups: [[InjectionRecord]] = []
-        for record in records {
-            if let index = groups.firstIndex(where: { $0[0].isOfSameInjection(as: record) }) {
-                groups[index].append(record)
-            } else {
-                groups.append([record])
-            }
-        }
-        return groups.compactMap { InjectionOutcome($0) }.sorted {
-            ($0.injection.era ?? 0, $0.injection.height) > ($1.injection.era ?? 0, $1.injection.height)
+        records.map(\.id).distinct.compactMap { id in InjectionOutcome(records.filter { $0.id == id }) }.sorted {
+            ($0.injection.era, $0.injection.height) > ($1.injection.era, $1.injection.height)
         }
     }
 
@@ -70,7 +69,7 @@ public struct InjectionOutcome: Sendable, Hashable {
     public var isHarmless: Bool { turn.contains(where: \.isHarmless) }
     public var isDiscarded: Bool { turn.contains { $0.isDiscarded && $0.era == injection.era } }
     /// Whether its height is final. Until then, it may move to a later one.
-    public var isPlaced: Bool { injection.id == 0 || miss != nil || turn.contains { $0.culprits != nil } }
+    public var isPlaced: Bool { miss != nil || turn.contains { $0.culprits != nil } }
     /// The blocks that its culprits have signed and sent.
     public var blocks: [Hash32] { turn.flatMap(\.blocks).distinct }
     /// Whether a node still has to report its part in the turn.
@@ -80,6 +79,8 @@ public struct InjectionOutcome: Sendable, Hashable {
         turn.last { $0.node == node }.map { $0.status == .waiting } ?? culprits.contains(node)
     }
 
+    /// The nodes that have a record of the turn.
+    var informedNodes: [Address] { turn.map(\.node) }
     var isWaiting: Bool { records.contains { $0.status == .waiting } }
     /// From its first turn to its latest one.
     var heights: ClosedRange<Height> {

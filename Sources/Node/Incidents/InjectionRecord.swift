@@ -1,12 +1,14 @@
 public import FaultCatalog
 public import Primitives
 
-/// What one node has recorded about one turn of an injection.
+/// What one node has done in one turn of an injection. The node keeps, stores and serves this very value.
 public struct InjectionRecord: Sendable, Hashable {
     public enum Status: Sendable, Hashable {
+        /// Its height is yet to be sealed.
         case waiting
         /// The node had no part in it.
         case bystander
+        /// The node has done its part. A fork counts once the second half was given its votes.
         case applied
         case missed(String, MissCause)
     }
@@ -20,14 +22,13 @@ public struct InjectionRecord: Sendable, Hashable {
     }
 
     public var node: Address
-    /// The same at every node. Zero if the client has not chosen one.
+    /// The same at every node.
     public var id: UInt64 = 0
     public var fault: String
     /// The name in the file of a custom fault.
     public var name: String?
     public var level: FaultLevel?
-    /// Nil if the node runs a release that does not report it.
-    public var era: UInt64?
+    public var era: UInt64 = 0
     public var height: Height
     public var round: UInt64 = 0
     /// The node that the user has named.
@@ -60,6 +61,12 @@ public struct InjectionRecord: Sendable, Hashable {
     /// Whether a rollback has discarded its height.
     public var isDiscarded: Bool = false
 
+    // Only `testnet_injections` reports these, and they are not stored.
+    public var seed: UInt64 = 0
+    /// Where the node has done its part, which can be after the round that was asked for.
+    public var appliedHeight: Height?
+    public var appliedRound: UInt64?
+
     public init(node: Address, fault: String, height: Height, status: Status) {
         (self.node, self.fault, self.height, self.status) = (node, fault, height, status)
     }
@@ -69,10 +76,10 @@ public struct InjectionRecord: Sendable, Hashable {
     /// Nil for a fault of a later release.
     public var kind: FaultKind? { FaultKind(rawValue: fault) }
 
-    public func isOfSameInjection(as other: InjectionRecord) -> Bool {
-        guard id == 0, other.id == 0 else { return id == other.id }
-        return (fault, height, round) == (other.fault, other.height, other.round) && actor == other.actor
-            && (era == nil || other.era == nil || era == other.era)
+    /// Nil unless its status is `missed`.
+    public var miss: (reason: String, cause: MissCause)? {
+        get { if case .missed(let reason, let cause) = status { (reason, cause) } else { nil } }
+        set { if let newValue { status = .missed(newValue.reason, newValue.cause) } }
     }
 
     /// Whether the node has sent something that can be proven against it.

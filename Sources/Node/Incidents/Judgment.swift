@@ -1,4 +1,4 @@
-public import FaultCatalog
+import FaultCatalog
 public import Primitives
 
 /// The answer to "what came of this injection?". The raw values are part of the JSON output.
@@ -17,26 +17,8 @@ public enum InjectionVerdict: String, Sendable, CaseIterable {
     case proven
     /// It is proven, but not by the rule that its file expects.
     case provenOtherwise
-    /// Too few colluders have tried it, and the chain has continued. They may be convicted all the same.
+    /// Colluders have tried to seal an invalid block or a fork, and the chain has continued. They may be convicted anyway.
     case failed
-}
-
-/// All that nodes report, whichever injection it is about.
-public struct FaultEvidence: Sendable {
-    public struct Sighting: Sendable, Hashable {
-        public let sign: FaultSign
-        public let witness: Address
-
-        public init(_ sign: FaultSign, by witness: Address) { (self.sign, self.witness) = (sign, witness) }
-    }
-
-    public var proofs: [(proof: FaultReport, holder: Address)] = []
-    /// Their notices, and the signs of `MergedConduct`.
-    public var signs: [Sighting] = []
-    /// Of the nodes that have responded.
-    public var heads: [Address: Height] = [:]
-
-    public init() {}
 }
 
 /// The verdict on one injection, from its order and the evidence. Every command, runner and dashboard gets it here.
@@ -47,7 +29,8 @@ public struct Judgment: Sendable {
     private static let lagMax: Height = 4
 
     public let outcome: InjectionOutcome
-    public let verdict: InjectionVerdict
+    public let evidence: FaultEvidence
+    public private(set) var verdict: InjectionVerdict = .armed
     /// The evidence about this injection. No sign comes from a culprit.
     public let proofs: [(proof: FaultReport, holder: Address)]
     public let signs: [FaultEvidence.Sighting]
@@ -56,10 +39,9 @@ public struct Judgment: Sendable {
     /// The turns in which it has occurred, as far as nodes keep them.
     public let occurrences: [InjectionOutcome]
     /// Why it has not occurred.
-    public let miss: InjectionOutcome.Miss?
+    public private(set) var miss: InjectionOutcome.Miss?
 
-    /// - Parameter hasTimedOut: Whether the caller has waited for a detection, and that time is over.
-    public init(_ outcome: InjectionOutcome, _ evidence: FaultEvidence, hasTimedOut: Bool = false) {
+    public init(_ outcome: InjectionOutcome, _ evidence: FaultEvidence) {
         let turns: [InjectionOutcome] = outcome.injection.repeats ? outcome.turns : [outcome]
         let proofs: [(proof: FaultReport, holder: Address)] = evidence.proofs.filter { proof, _ in
             turns.contains { $0.covers(proof) } || outcome.coversForgottenTurn(proof)
@@ -67,7 +49,10 @@ public struct Judgment: Sendable {
         let signs: [FaultEvidence.Sighting] = evidence.signs.filter { seen in
             turns.contains { $0.isShown(by: seen.sign) && !$0.culprits.contains(seen.witness) }
         }
-        (self.outcome, self.proofs, self.signs) = (outcome, proofs, signs)
+        self.outcome = outcome
+        self.evidence = evidence
+        self.proofs = proofs
+        self.signs = signs
         nodesLackingBlobs =
             evidence.signs.filter {
                 $0.sign.notice == .blobUnavailable && outcome.injection.level == .availability
@@ -78,38 +63,49 @@ public struct Judgment: Sendable {
                 || !turn.injection.isCensorship && signs.contains { turn.isShown(by: $0.sign) }
         }
         let isDetected: Bool = !proofs.isEmpty || !signs.isEmpty || !nodesLackingBlobs.isEmpty
-        let isHarmless: Bool = outcome.isHarmless || outcome.wasAccepted
-        miss = isDetected || isHarmless && outcome.miss == nil ? nil : outcome.miss ?? Self.lapse(of: outcome, evidence)
-        // The number of colluders only says what to expect. A sealed proof would show that they have succeeded.
-        let isAttempt: Bool =
-            outcome.isTooFew && !occurrences.isEmpty && !isHarmless && !proofs.contains(where: \.proof.isSealed)
-        let hasPassed: Bool =
-            isAttempt && (outcome.isDiscarded || evidence.heads.values.max() ?? 0 >= outcome.injection.height)
+        miss = isDetected || isHarmless && outcome.miss == nil ? nil : outcome.miss ?? lapse
         verdict =
-            if hasPassed {
-                .failed
-            } else if isAttempt {
-                .occurred
+            if isAttempt {
+                hasChainContinued ? .failed : .occurred
             } else if !proofs.isEmpty {
-                proofs.contains { $0.proof.rule == outcome.injection.expectedRule ?? $0.proof.rule }
-                    ? .proven : .provenOtherwise
+                hasExpectedRule ? .proven : .provenOtherwise
             } else if isDetected {
                 signs.allSatisfy { $0.sign.notice == .blobUnavailable } ? .unavailable : .observed
             } else if let miss {
                 miss.cause == .cancelled ? .cancelled : .missed
             } else if isHarmless {
                 .harmless
+            } else if occurrences.isEmpty {
+                .armed
             } else {
-                occurrences.isEmpty ? .armed : hasTimedOut ? .undetected : .occurred
+                [.finished, .stalled].contains(evidence.wait.ending) ? .undetected : .occurred
             }
     }
 
+    private var isHarmless: Bool { outcome.isHarmless || outcome.wasAccepted }
+
+    /// Whether a proof is of the rule that the fault file names, if it names one.
+    var hasExpectedRule: Bool { proofs.contains { $0.proof.rule == outcome.injection.expectedRule ?? $0.proof.rule } }
+
+    /// Whether colluders have tried to seal an invalid block or a fork, and nothing shows that they have succeeded.
+    public var isAttempt: Bool {
+        guard !occurrences.isEmpty, !isHarmless, !proofs.contains(where: \.proof.isSealed) else { return false }
+        return outcome.isTooFew
+    }
+
+    /// Whether it is too late for an attempt to succeed.
+    private var hasChainContinued: Bool {
+        let height: Height = outcome.injection.height
+        if outcome.isDiscarded { return true }
+        return evidence.heads.values.contains { $0 >= height }
+    }
+
     /// The chain has passed its height without a trace of it, and its first culprit cannot say why.
-    private static func lapse(of outcome: InjectionOutcome, _ evidence: FaultEvidence) -> InjectionOutcome.Miss? {
+    private var lapse: InjectionOutcome.Miss? {
         guard !outcome.hasOccurred, !outcome.injection.repeats, let culprit = outcome.culprits.first else { return nil }
         let (height, top): (Height, Height) = (outcome.injection.height, evidence.heads.values.max() ?? 0)
         let hasPassed: Bool =
-            evidence.heads[culprit].map { $0 < height && top >= height + lagMax } ?? (top >= height)
+            evidence.heads[culprit].map { $0 < height && top >= height + Self.lagMax } ?? (top >= height)
         guard hasPassed || outcome.isDiscarded else { return nil }
         return (culprit, "it has not reported its part in height \(height), and no node has seen the fault", .timing)
     }
@@ -140,5 +136,19 @@ public struct Judgment: Sendable {
         }
     }
 
-    public var detectors: [Address] { (proofs.map(\.holder) + signs.map(\.witness)).distinct }
+    /// The nodes that have a proof or a sign of it.
+    public var detectors: [Address] {
+        let all: [Address] = proofs.map(\.holder) + signs.map(\.witness)
+        return evidence.nodes.map(\.address).filter(all.contains)
+    }
+
+    /// The record of its first occurrence, or else of its latest attempt.
+    public var injection: InjectionRecord { (occurrences.first ?? outcome).injection }
+
+    /// One for each injection: the unresolved ones first, and otherwise the latest first.
+    public static func all(in records: [InjectionRecord], _ evidence: FaultEvidence) -> [Judgment] {
+        InjectionOutcome.all(in: records).map { Judgment($0, evidence) }.sorted { $0.rank > $1.rank }
+    }
+
+    private var rank: (Int, UInt64, Height) { (needsRecovery ? 2 : isArmed ? 1 : 0, injection.era, injection.height) }
 }

@@ -3,6 +3,7 @@ public import Chain
 import Crypto
 import FaultCatalog
 import FaultProofs
+import Incidents
 public import Node
 import Primitives
 
@@ -52,7 +53,7 @@ extension ByzantineNode {
             let forgery: ForgedSidecar = try .init(
                 transaction: transaction.hash, sidecar: BlobSidecar([wrong]),
                 statement: order.fault == .wrongBlob ? BlobStatement(for: vote, entries: [entry]) : nil,
-                expiry: now + ForgedSidecar.lifetime, spared: Set(orders.report(of: order)?.culprits ?? []))
+                expiry: now + ForgedSidecar.lifetime, spared: Set(orders.record(of: order)?.culprits ?? []))
             forgedSidecars = (forgedSidecars + [forgery]).suffix(ForgedSidecar.keptMax)
         } catch {
             preconditionFailure("a flipped bit has changed the size of a blob: \(error)")

@@ -35,7 +35,7 @@ extension ByzantineNode {
     /// Whether the proposer of `round` stays silent: that is the fault, or it brings a later round about.
     private mutating func skipsProposal(round: UInt64) -> Bool {
         if let order = part(in: .silentProposer), order.round == round {
-            settle(order, .applied(height: order.height, round: round))
+            settle(order, .applied, at: (order.height, round))
             return true
         }
         // An invalid proposal ends its round too.
@@ -107,7 +107,7 @@ extension ByzantineNode {
     ///
     /// A later round would need its round changes, and a withheld blob the proposer's statement.
     private func maySendLate(_ edit: Injection) -> Bool {
-        guard edit.level == .proposal, edit.round == 0, orders.report(of: edit)?.retriesLeft == 0 else { return false }
+        guard edit.level == .proposal, edit.round == 0, orders.entry(of: edit)?.retriesLeft == 0 else { return false }
         guard let file = edit.custom else { return edit.fault.isProvable && !edit.fault.withholdsBlob }
         return file.expectedRule.map { $0 != "none" } ?? false
     }
@@ -116,7 +116,7 @@ extension ByzantineNode {
         guard let order = stage?.spoiling else { return }
         stage?.spoiling = nil
         guard let block else {
-            return report(order, .missed("the faulty block could not be built: see the node's log"), cause: .impossible)
+            return report(order, .missed("the faulty block could not be built: see the node's log", .impossible))
         }
         stage?.remember(spoiled: block.hash)
         stage?.spoiledTimestamp = block.block.extension.timestampMilliseconds

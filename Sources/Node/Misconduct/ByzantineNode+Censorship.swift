@@ -44,7 +44,7 @@ extension ByzantineNode {
         }
     }
 
-    /// Its report stays waiting until it is cancelled.
+    /// Its record stays waiting until it is cancelled.
     mutating func beginCensorship(_ order: Injection) {
         guard censors(of: order).contains(address) else { return settle(order, .bystander) }
         censorship.injections.append((order, false))
@@ -53,7 +53,7 @@ extension ByzantineNode {
 
     mutating func endCensorship(because reason: String, where isMeant: (Injection) -> Bool) {
         for (order, _) in censorship.injections where isMeant(order) {
-            report(order, .missed(reason), cause: .cancelled)
+            report(order, .missed(reason, .cancelled))
         }
         censorship.injections.removeAll { isMeant($0.injection) }
     }
@@ -87,8 +87,8 @@ extension ByzantineNode {
     private mutating func recordOmission(for order: Injection, at height: Height, round: UInt64) {
         var turn: Injection = order.moved(to: height)
         turn.slack = 0
-        guard orders.take(turn, in: era) else { return }
+        guard orders.take(turn, at: address, in: era) else { return }
         orders.update(turn) { [culprits = censors(of: order)] in $0.culprits = culprits }
-        report(turn, .applied(height: height, round: round))
+        report(turn, .applied, at: (height, round))
     }
 }

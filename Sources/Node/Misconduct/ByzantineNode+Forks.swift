@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import FaultCatalog
+import Incidents
 import Node
 import Primitives
 
@@ -17,7 +18,7 @@ extension ByzantineNode {
         guard cast.liars.first == stage.committee.proposer(height: stage.height, round: part.order.round).address
         else {
             let why = "the selected node is not the proposer of round \(part.order.round)"
-            return isLiar ? settle(part.order, .missed(why)) : ()
+            return isLiar ? settle(part.order, .missed(why, .timing)) : ()
         }
         guard isLiar else { return keepApart(part.order, cast) }
         fork = StagedFork(order: part.order, cast: cast, committee: stage.committee)
@@ -66,7 +67,8 @@ extension ByzantineNode {
         // Denying a commit is provable without a second block, so that validator is not honest.
         // So is a commit before a quorum has prepared, which too few colluders must go back on.
         let hasMisbehaved: Bool = fork.hasForgotten || fork.cast.isTooFew && fork.hasCommittedFirst
-        settle(fork.order, hasMisbehaved ? .applied(height: fork.height, round: fork.secondRound) : .missed(why))
+        guard hasMisbehaved else { return settle(fork.order, .missed(why, .timing)) }
+        settle(fork.order, .applied, at: (fork.height, fork.secondRound))
     }
 
     // MARK: The first block
@@ -145,7 +147,7 @@ extension ByzantineNode {
         remark(
             "forked at height \(fork.height): also voted for \(block.short) in round \(round); following \(follows.short)"
         )
-        settle(fork.order, .applied(height: fork.height, round: round))
+        settle(fork.order, .applied, at: (fork.height, round))
     }
 
     /// Returns whether the vote is a commit for a second block that no honest validator is left to seal.

@@ -3,6 +3,7 @@ import Consensus
 import Crypto
 import FaultCatalog
 import FaultProofs
+import Incidents
 package import Node
 import Primitives
 import Ranger
@@ -55,7 +56,7 @@ extension ByzantineNode {
             guard part.order.level == .proposal || part.order.level.needsQuorum && part.cast?.isTooFew == true else {
                 continue
             }
-            settle(part.order, .applied(height: vote.height, round: vote.round))
+            settle(part.order, .applied, at: (vote.height, vote.round))
         }
     }
 
@@ -70,7 +71,7 @@ extension ByzantineNode {
         // A single other validator gets both.
         let others: [Address] = honest.count > 1 ? Array(honest.dropFirst(half)) : honest
         propose(proposal.block.twin, round: vote.round, because: proposal.justification, to: others)
-        settle(order, .applied(height: vote.height, round: vote.round))
+        settle(order, .applied, at: (vote.height, vote.round))
         return true
     }
 
@@ -80,7 +81,7 @@ extension ByzantineNode {
         for fault in [FaultKind.doubleCommit, .amnesia] where !silentHeights.contains(prepare.height) {
             guard let order = part(in: fault), order.round == prepare.round else { continue }
             contradict(prepare.block, in: prepare.round, for: order)
-            settle(order, .applied(height: prepare.height, round: prepare.round))
+            settle(order, .applied, at: (prepare.height, prepare.round))
         }
         if let order = part(in: .tooFewSeals), order.round == prepare.round,
             let block = node.consensus.body(of: prepare.block)

@@ -46,14 +46,15 @@ extension ByzantineNode {
     mutating func take(_ order: Injection) {
         // After a restart, it resumes at the next height.
         let order: Injection = order.slack > 0 ? order.moved(to: max(order.height, node.tail.height + 1)) : order
-        if order.id != 0 { withdraw(because: "a later attempt has replaced it") { $0.id == order.id } }
-        guard orders.take(order, in: era) else { return }
+        if !order.isPlanted { withdraw(because: "a later attempt has replaced it") { $0.id == order.id } }
+        guard orders.take(order, at: address, in: era) else { return }
         remark("fault injection scheduled: \(order.fault.rawValue) at height \(order.height)")
         if order.fault == .lyingRanger { return takeRangersPart(in: order) }
         guard !node.isRanger else { return settle(order, .bystander) }
         if order.fault == .censorship { return beginCensorship(order) }
         guard order.height > node.tail.height else {
-            return settle(order, .missed("height \(order.height) was sealed before the injection request arrived"))
+            return settle(
+                order, .missed("height \(order.height) was sealed before the injection request arrived", .timing))
         }
         orders.keep(order)
         setStage()
@@ -78,17 +79,18 @@ extension ByzantineNode {
     ///
     /// Not for an order that is restored after a restart: its quorum may have prepared the block.
     public mutating func declineAsLate(_ order: Injection) {
-        guard orders.take(order, in: era) else { return }
-        _ = orders.settle(order, .missed("block \(order.height) was proposed before the injection request arrived"))
+        guard orders.take(order, at: address, in: era) else { return }
+        _ = orders.settle(
+            order, .missed("block \(order.height) was proposed before the injection request arrived", .timing))
     }
 
     private mutating func takeRangersPart(in order: Injection) {
         guard node.isRanger, order.actor == nil || order.actor == address else { return settle(order, .bystander) }
         guard lie(seed: order.seed) else {
-            return settle(order, .missed("this ranger has not yet received a vote that it could forge"))
+            return settle(order, .missed("this ranger has not yet received a vote that it could forge", .timing))
         }
         orders.update(order) { [address] in $0.culprits = [address] }
-        settle(order, .applied(height: node.tail.height, round: 0))
+        settle(order, .applied, at: (node.tail.height, 0))
     }
 
     /// Finds out who plays what at the next height. Whoever plays nothing says so.
@@ -131,9 +133,8 @@ extension ByzantineNode {
             orders.replace(order, by: next)
             return nil
         }
-        // Simulations also try injections that make no sense, to see that those harm nobody.
-        if let obstacle, order.id != 0 {
-            report(order, .missed(obstacle), cause: .impossible)
+        if let obstacle, !order.isPlanted {
+            report(order, .missed(obstacle, .impossible))
             orders.withdraw(order)
             return nil
         }
@@ -143,7 +144,7 @@ extension ByzantineNode {
         }
         let cast: InjectionCast? = .init(fixed, in: stage.committee)
         orders.update(fixed) { ($0.culprits, $0.silenced, $0.needed) = (culprits, cast?.silent ?? [], cast?.needed) }
-        if order.repeats, orders.take(next, in: era) { orders.keep(next) }
+        if order.repeats, orders.take(next, at: address, in: era) { orders.keep(next) }
         return fixed
     }
 
@@ -181,7 +182,7 @@ extension ByzantineNode {
         else { return false }
         return orders.orders(at: change.vote.vote.height).contains { order in
             order.level.needsQuorum && order.round + 1 == change.vote.vote.round && orders.isWaiting(order)
-                && orders.report(of: order)?.culprits?.contains(change.vote.validator) != true
+                && orders.record(of: order)?.culprits?.contains(change.vote.validator) != true
                 && order.colluders?.count ?? .max >= committee.quorum
         }
     }
@@ -199,7 +200,7 @@ extension ByzantineNode {
 
     private mutating func withdraw(because reason: String, where isMeant: (Injection) -> Bool) {
         for order in orders.ahead where isMeant(order) && !hasBegun(order) {
-            report(order, .missed(reason), cause: .cancelled)
+            report(order, .missed(reason, .cancelled))
             orders.withdraw(order)
             guard let part = stage?.parts.first(where: { $0.order == order }) else { continue }
             stage?.parts.removeAll { $0.order == order }
@@ -211,7 +212,7 @@ extension ByzantineNode {
         endCensorship(because: reason, where: isMeant)
         // Message rules can stall their height, so they end even if they have begun.
         for active in activeRules where isMeant(active.injection) {
-            report(active.injection, .missed(reason), cause: .cancelled)
+            report(active.injection, .missed(reason, .cancelled))
         }
         activeRules.removeAll { isMeant($0.injection) }
     }
@@ -226,36 +227,32 @@ extension ByzantineNode {
         return act(at: now)
     }
 
-    mutating func settle(_ order: Injection, _ status: InjectionReport.Status) {
-        guard let index = activeRules.firstIndex(where: { $0.injection == order }) else { return report(order, status) }
+    mutating func settle(_ order: Injection, _ status: InjectionRecord.Status, at turn: OrderBook.Turn? = nil) {
+        guard let index = activeRules.firstIndex(where: { $0.injection == order }) else {
+            return report(order, status, at: turn)
+        }
         if case .missed = status { report(order, status) } else { activeRules[index].isLastPart = true }
     }
 
     /// A message that has reached nobody is no fault yet. A peer that has banned this node closes the link before its hello.
     mutating func settle(_ order: Injection, sentTo recipients: [PeerNumber]) {
-        let hasReached: Bool = recipients.contains { peer($0)?.hello != nil }
-        settle(
-            order,
-            hasReached
-                ? .applied(height: order.height, round: order.round)
-                : .missed("none of the nodes that should get its block was connected to it"))
+        guard recipients.contains(where: { peer($0)?.hello != nil }) else {
+            return settle(order, .missed("none of the nodes that should get its block was connected to it", .timing))
+        }
+        settle(order, .applied, at: (order.height, order.round))
     }
 
-    mutating func report(
-        _ order: Injection, _ status: InjectionReport.Status, cause: InjectionRecord.MissCause = .timing
-    ) {
+    /// - Parameter turn: Where it was applied.
+    mutating func report(_ order: Injection, _ status: InjectionRecord.Status, at turn: OrderBook.Turn? = nil) {
         let hasProposed: Bool =
             stage?.height == order.height && stage?.hasProposedSpoiled == true
             || activeRules.contains { $0.injection == order }
-        guard orders.settle(order, status, hasProposed: hasProposed, cause: cause) else { return }
-        let fault = order.fault.rawValue
-        switch status {
-        case .applied(let height, let round): remark("fault injected: \(fault) at height \(height), round \(round)")
-        case .missed(let why):
-            remark("fault not injected: \(fault): \(why)")
-            if cause == .timing { retry(order) }
-        case .waiting, .bystander: break
-        }
+        guard orders.settle(order, status, at: turn, hasProposed: hasProposed) else { return }
+        let fault: String = order.fault.rawValue
+        if let turn { remark("fault injected: \(fault) at height \(turn.height), round \(turn.round)") }
+        guard case .missed(let why, let cause) = status else { return }
+        remark("fault not injected: \(fault): \(why)")
+        if cause == .timing { retry(order) }
     }
 
     /// Whatever was ordered for the height of `block` has happened by now or never will.
@@ -264,8 +261,8 @@ extension ByzantineNode {
             orders.update(part.order) { $0.sealedRound = block.certificate.round }
         }
         for part in stage?.parts ?? [] where orders.isWaiting(part.order) && fork?.order != part.order {
-            let outcome = outcome(of: part, sealed: block)
-            if case .applied(_, let round) = outcome {
+            let (status, round): (InjectionRecord.Status, UInt64?) = outcome(of: part, sealed: block)
+            if let round {
                 contradict(block.hash, in: round, for: part.order)
                 // A chosen signer signs even if a quorum was faster.
                 if part.order.level == .sealed, part.cast?.isTooFew == false,
@@ -274,13 +271,13 @@ extension ByzantineNode {
                     vote(.commit(height: block.number, round: round, block: block.hash), to: nil)
                 }
             }
-            settle(part.order, outcome)
+            settle(part.order, status, at: round.map { (part.order.height, $0) })
         }
         for order in orders.ahead where order.slack > 0 && order.height <= node.tail.height {
             orders.replace(order, by: order.moved(to: node.tail.height + 1))
         }
         for order in orders.ahead where order.height > block.number && order.height <= block.block.lastHeight {
-            settle(order, .missed("height \(order.height) is in a run of empty blocks, which nobody proposes"))
+            settle(order, .missed("height \(order.height) is in a run of empty blocks, which nobody proposes", .timing))
         }
         orders.forget(through: block.block.lastHeight)
         if let height = laxHeight, block.number >= height + Self.hindsight { laxHeight = nil }
@@ -288,15 +285,17 @@ extension ByzantineNode {
         setStage()
     }
 
-    private func outcome(of part: Stage.Part, sealed block: SealedBlock) -> InjectionReport.Status {
+    /// - Returns: The status, and for `applied` its round.
+    private func outcome(of part: Stage.Part, sealed block: SealedBlock) -> (InjectionRecord.Status, round: UInt64?) {
+        func missed(_ reason: String) -> (InjectionRecord.Status, UInt64?) { (.missed(reason, .timing), nil) }
         let (order, round) = (part.order, block.certificate.round)
         guard let cast = part.cast else {
-            return .missed("the committee of height \(order.height) has no validator that can cause this fault")
+            return missed("the committee of height \(order.height) has no validator that can cause this fault")
         }
-        guard cast.liars.contains(address) else { return .bystander }
+        guard cast.liars.contains(address) else { return (.bystander, nil) }
         // Its block has lost, but this colluder has voted for it.
-        if cast.isTooFew, orders.report(of: order)?.blocks.isEmpty == false, stage?.spoiled.isEmpty == false {
-            return .applied(height: order.height, round: order.round)
+        if cast.isTooFew, orders.record(of: order)?.blocks.isEmpty == false, stage?.spoiled.isEmpty == false {
+            return (.applied, order.round)
         }
         let isDone =
             switch order.fault {
@@ -312,12 +311,12 @@ extension ByzantineNode {
                 case let lead = own - min(own, block.block.extension.timestampMilliseconds),
                 lead > node.rules.timestampDriftMilliseconds / 2
             {
-                return .missed("the timestamp of its block was \(lead.grouped) ms ahead of the next proposer's clock")
+                return missed("the timestamp of its block was \(lead.grouped) ms ahead of the next proposer's clock")
             }
             let other = round == order.round ? "" : ", not in round \(order.round),"
-            return .missed(
+            return missed(
                 "height \(order.height) was sealed in round \(round)\(other) without this node's participation")
         }
-        return .applied(height: order.height, round: round)
+        return (.applied, round)
     }
 }

@@ -3,44 +3,28 @@ import Consensus
 import FaultCatalog
 public import Incidents
 import Node
-import Primitives
+public import Primitives
 
 // What a node records about its part in each injection.
 extension ByzantineNode {
     /// The block hashes in one record. A culprit signs one or two in each round.
     private static var recordedBlocksMax: Int { 32 }
 
-    var era: UInt64 { node.eras.latest?.era ?? 0 }
+    public var era: UInt64 { node.eras.latest?.era ?? 0 }
 
     /// Changes whenever the host must store `injectionRecords` and `durableInjections` before it performs the actions.
     public var injectionRevision: UInt64 { orders.revision }
 
+    /// Each injection with this node's record of it, oldest first. See `OrderBook.settledMax` for how many are kept.
+    public var injections: [(injection: Injection, record: InjectionRecord)] {
+        orders.entries.map { ($0.injection, $0.record) }
+    }
+
+    /// The records to store and to judge by. A miss that will be tried again is not a result, so it counts as waiting.
     public var injectionRecords: [InjectionRecord] {
-        orders.reports.map { report in
-            let injection: Injection = report.injection
-            let status: InjectionRecord.Status =
-                switch report.status {
-                case .waiting: .waiting
-                case .bystander: .bystander
-                case .applied: .applied
-                // A client must not take it for the final result.
-                case .missed where missedTurns.contains(injection): .waiting
-                case .missed(let reason): .missed(reason, report.missCause)
-                }
-            var record: InjectionRecord = InjectionRecord(
-                node: address, fault: injection.fault.rawValue, height: injection.height, status: status)
-            (record.id, record.level, record.era) = (injection.id, injection.level, report.era)
-            (record.round, record.actor, record.repeats) = (injection.round, injection.actor, injection.repeats)
-            (record.culprits, record.blocks, record.isHarmless) = (report.culprits, report.blocks, report.isHarmless)
-            (record.hasProposed, record.matches) = (report.hasProposed, report.matches.mapValues { UInt64($0) })
-            (record.forgesHeights, record.expectedRule) = (
-                injection.custom?.forgesHeights == true, injection.custom?.expectedRule
-            )
-            (record.name, record.silenced, record.sealedRound) = (
-                injection.custom?.name, report.silenced, report.sealedRound
-            )
-            record.needed = report.needed
-            (record.account, record.censors) = (injection.censorship?.account, injection.censorship?.censors ?? [])
+        orders.entries.map { entry in
+            var record: InjectionRecord = entry.record
+            if record.miss != nil, missedTurns.contains(entry.injection) { record.status = .waiting }
             return record
         }
     }
@@ -58,19 +42,21 @@ extension ByzantineNode {
 
     mutating func recordSending(_ message: Message) {
         guard let signed = message.signedVote, signed.validator == address, signed.vote.block != .zero else { return }
-        for report in orders.reports where report.injection.height == signed.vote.height {
-            guard report.culprits?.contains(address) == true, !report.blocks.contains(signed.vote.block),
-                report.blocks.count < Self.recordedBlocksMax, report.missCause != .cancelled,
-                report.injection.includes(signed.vote)
+        for entry in orders.entries where entry.injection.height == signed.vote.height {
+            let record: InjectionRecord = entry.record
+            guard record.culprits?.contains(address) == true, !record.blocks.contains(signed.vote.block),
+                record.blocks.count < Self.recordedBlocksMax, record.miss?.cause != .cancelled,
+                entry.injection.includes(signed.vote)
             else { continue }
-            orders.update(report.injection) { $0.blocks.append(signed.vote.block) }
+            orders.update(entry.injection) { $0.blocks.append(signed.vote.block) }
         }
     }
 
     /// Has the host validate an edited block as an honest node would, because an edit may change nothing.
     mutating func examineOwn(_ proposal: Proposal) {
         guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
-            let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0, !injection.fault.withholdsBlob,
+            let injection = blockEdit(in: proposal.vote.vote.round), !injection.isPlanted,
+            !injection.fault.withholdsBlob,
             // A valid block is the point of a file that only invents an override.
             injection.custom.map({ $0.hasOverrides && $0.expectedRule ?? "none" == "none" || $0.forgesMessages })
                 != true,
@@ -89,6 +75,24 @@ extension ByzantineNode {
 }
 
 extension Injection {
+    /// The record with which a node begins.
+    public func record(at node: Address, in era: UInt64) -> InjectionRecord {
+        var record: InjectionRecord = .init(node: node, fault: fault.rawValue, height: height, status: .waiting)
+        record.id = id
+        record.name = custom?.name
+        record.level = level
+        record.era = era
+        record.round = round
+        record.seed = seed
+        record.actor = actor
+        record.repeats = repeats
+        record.account = censorship?.account
+        record.censors = censorship?.censors ?? []
+        record.forgesHeights = custom?.forgesHeights == true
+        record.expectedRule = custom?.expectedRule
+        return record
+    }
+
     /// Whether a culprit's vote at its height is part of the fault. An invalid block belongs to one round.
     fileprivate func includes(_ vote: Vote) -> Bool {
         guard level == .proposal || level.needsQuorum, custom?.messages.isEmpty != false else { return true }

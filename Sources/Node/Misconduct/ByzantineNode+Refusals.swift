@@ -131,7 +131,7 @@ extension ByzantineNode {
     /// A repeating fault leaves a turn to others, and a new attempt replaces the earlier one.
     package func refusalOfClash(_ order: Injection) -> String? {
         let clash = orders.orders(at: order.height).first { other in
-            !order.repeats && !(other.repeats && other.slack > 0) && (order.id == 0 || other.id != order.id)
+            !order.repeats && !(other.repeats && other.slack > 0) && (order.isPlanted || other.id != order.id)
                 && order.clashes(with: other)
         }
         return clash.map { "\($0.fault.rawValue) is already scheduled for height \(order.height)" }

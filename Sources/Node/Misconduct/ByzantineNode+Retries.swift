@@ -14,7 +14,7 @@ extension ByzantineNode {
     ///
     /// The node has often missed the turn because it is behind. A response to the survey tells it the present height.
     mutating func retry(_ missed: Injection) {
-        guard let report = orders.report(of: missed), report.retriesLeft > 0, report.culprits?.first == address
+        guard let entry = orders.entry(of: missed), entry.retriesLeft > 0, entry.record.culprits?.first == address
         else { return }
         missedTurns.append(missed)
         show(.survey)
@@ -35,7 +35,7 @@ extension ByzantineNode {
 
     /// Returns whether the event was a peer's request to try an injection again, and this node has followed it.
     mutating func takesRetry(from event: Event) -> Bool {
-        guard !orders.reports.isEmpty else { return false }
+        guard !orders.entries.isEmpty else { return false }
         let message: Message? =
             switch event {
             case .heard(let message, _): message
@@ -49,8 +49,8 @@ extension ByzantineNode {
 
     /// A peer can only move what this node's own client has injected and not cancelled.
     private mutating func takeRetry(of id: UInt64, at height: Height) -> Bool {
-        guard let last = orders.reports.last(where: { $0.injection.id == id }), last.retriesLeft > 0,
-            last.era == era, height > max(last.injection.height, node.tail.height)
+        guard let last = orders.entries.last(where: { $0.injection.id == id }), last.retriesLeft > 0,
+            last.record.era == era, height > max(last.injection.height, node.tail.height)
         else { return false }
         var next: Injection = last.injection.moved(to: height)
         (next.slack, next.retriesMax) = (Injection.slackMax, last.retriesLeft - 1)

@@ -3,6 +3,7 @@ import Consensus
 public import Crypto
 import FaultCatalog
 import FaultProofs
+import Incidents
 public import Node
 public import Primitives
 import Ranger
@@ -60,9 +61,6 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         self.sponsor = sponsor
     }
 
-    /// What became of every order, oldest first; settled ones are forgotten after `OrderBook.settledMax` others.
-    public var injectionReports: [InjectionReport] { orders.reports }
-
     /// Without the proofs that a colluder keeps from its node.
     public var pendingEvidenceCount: Int {
         max(0, node.pendingEvidenceCount - early.count { if case .verified = $0 { true } else { false } })
@@ -90,7 +88,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     /// Takes an order to misbehave; a lying ranger starts at once.
     ///
-    /// It may come to nothing: `refusal(of:)` says so beforehand as far as it can be known, and `injectionReports`
+    /// It may come to nothing: `refusal(of:)` says so beforehand as far as it can be known, and `injections`
     /// afterwards.
     public mutating func inject(_ injection: Injection, at now: Duration) -> [Action] {
         take(injection)
@@ -173,7 +171,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             if vote.height == stage?.height { stage?.hasWithheldVote = true }
             // A height that the silence stalls is never sealed, so the fault is recorded at the timeout.
             if vote.kind == .roundChange, let order = part(in: .silentValidator) {
-                settle(order, .applied(height: order.height, round: vote.round))
+                settle(order, .applied, at: (order.height, vote.round))
             }
         case .send(let message, let numbers): say(message, to: numbers)
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)

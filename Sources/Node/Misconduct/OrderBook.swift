@@ -4,6 +4,15 @@ import Primitives
 
 /// The orders to misbehave that a node was given, and what became of them.
 struct OrderBook: Sendable {
+    typealias Turn = (height: Height, round: UInt64)
+
+    struct Entry: Sendable {
+        var injection: Injection
+        var record: InjectionRecord
+        /// Cancelling sets it to zero, even if the turn has begun.
+        var retriesLeft: Int
+    }
+
     /// Orders that wait for their height.
     static let aheadMax = 64
     /// Orders that are settled and kept for whoever asks.
@@ -15,7 +24,7 @@ struct OrderBook: Sendable {
     /// Orders whose height is yet to be sealed, also those that are settled by now.
     private(set) var ahead: [Injection] = []
     /// Every order that is not forgotten, oldest first.
-    private(set) var reports: [InjectionReport] = []
+    private(set) var entries: [Entry] = []
     /// Counts the changes that a host must store.
     private(set) var revision: UInt64 = 0
 
@@ -23,22 +32,23 @@ struct OrderBook: Sendable {
 
     func orders(at height: Height) -> [Injection] { ahead.filter { $0.height == height } }
 
-    func isWaiting(_ order: Injection) -> Bool { reports.contains { $0.injection == order && $0.status == .waiting } }
+    func isWaiting(_ order: Injection) -> Bool {
+        entries.contains { $0.injection == order && $0.record.status == .waiting }
+    }
 
     /// Returns whether the order is new and there is room for it.
-    mutating func take(_ order: Injection, in era: UInt64) -> Bool {
+    mutating func take(_ order: Injection, at node: Address, in era: UInt64) -> Bool {
         guard !isFull, !isWaiting(order) else { return false }
         // A client could not tell a cancelled order from this one, which repeats it.
-        reports.removeAll { report in
-            guard case .missed = report.status, report.injection.id == order.id else { return false }
-            return (report.injection.fault, report.injection.height) == (order.fault, order.height)
+        entries.removeAll {
+            $0.record.miss != nil && $0.injection.id == order.id && $0.injection.fault == order.fault
+                && $0.injection.height == order.height
         }
-        let turns: [Int] = reports.indices.filter {
-            order.repeats && reports[$0].injection.id == order.id && reports[$0].status != .waiting
+        let turns: [Int] = entries.indices.filter {
+            order.repeats && entries[$0].injection.id == order.id && entries[$0].record.status != .waiting
         }
-        if turns.count >= Self.turnsMax { reports.remove(at: turns[1]) }
-        reports.append(InjectionReport(order))
-        reports[reports.count - 1].era = era
+        if turns.count >= Self.turnsMax { entries.remove(at: turns[1]) }
+        entries.append(Entry(injection: order, record: order.record(at: node, in: era), retriesLeft: order.retriesMax))
         revision += 1
         return true
     }
@@ -54,41 +64,49 @@ struct OrderBook: Sendable {
     /// Changes the height or the slack of an order. A restarted node repeats such moves, so they need not be stored.
     mutating func replace(_ order: Injection, by next: Injection) {
         if let index = ahead.firstIndex(of: order) { ahead[index] = next }
-        if let index = reports.lastIndex(where: { $0.injection == order }) { reports[index].injection = next }
+        guard let index = entries.lastIndex(where: { $0.injection == order }) else { return }
+        entries[index].injection = next
+        entries[index].record.height = next.height
     }
 
-    func report(of order: Injection) -> InjectionReport? { reports.last { $0.injection == order } }
+    func entry(of order: Injection) -> Entry? { entries.last { $0.injection == order } }
 
-    mutating func update(_ order: Injection, _ change: (inout InjectionReport) -> Void) {
-        guard let index = reports.lastIndex(where: { $0.injection == order }) else { return }
-        change(&reports[index])
+    func record(of order: Injection) -> InjectionRecord? { entry(of: order)?.record }
+
+    mutating func update(_ order: Injection, _ change: (inout InjectionRecord) -> Void) {
+        guard let index = entries.lastIndex(where: { $0.injection == order }) else { return }
+        change(&entries[index].record)
         revision += 1
     }
 
     /// Notes what became of an order; the first outcome stands. Returns whether this is it.
+    ///
+    /// - Parameter turn: Where it was applied.
     mutating func settle(
-        _ order: Injection, _ status: InjectionReport.Status, hasProposed: Bool = false,
-        cause: InjectionRecord.MissCause = .timing
+        _ order: Injection, _ status: InjectionRecord.Status, at turn: Turn? = nil, hasProposed: Bool = false
     ) -> Bool {
-        guard let index = reports.firstIndex(where: { $0.injection == order && $0.status == .waiting }) else {
+        guard let index = entries.firstIndex(where: { $0.injection == order && $0.record.status == .waiting }) else {
             return false
         }
-        (reports[index].status, reports[index].missCause) = (status, cause)
+        entries[index].record.status = status
+        entries[index].record.appliedHeight = turn?.height
+        entries[index].record.appliedRound = turn?.round
         revision += 1
-        if case .missed = status { reports[index].hasProposed = hasProposed }
-        let settled = reports.indices.filter { reports[$0].status != .waiting }
-        if settled.count > Self.settledMax { reports.remove(at: settled[0]) }
+        if case .missed = status { entries[index].record.hasProposed = hasProposed }
+        let settled: [Int] = entries.indices.filter { entries[$0].record.status != .waiting }
+        if settled.count > Self.settledMax { entries.remove(at: settled[0]) }
         return true
     }
 
     mutating func cancelRetries(of id: UInt64?) {
-        for index in reports.indices where id == nil || reports[index].injection.id == id {
-            reports[index].retriesLeft = 0
+        for index in entries.indices where id == nil || entries[index].injection.id == id {
+            entries[index].retriesLeft = 0
         }
     }
 
     mutating func setMatches(_ matches: [String: Int], of order: Injection) {
-        if let index = reports.lastIndex(where: { $0.injection == order }) { reports[index].matches = matches }
+        guard let index = entries.lastIndex(where: { $0.injection == order }) else { return }
+        entries[index].record.matches = matches.mapValues { UInt64($0) }
     }
 
     /// `height` is sealed.

@@ -61,7 +61,7 @@ package struct NetworkInquiry: Sendable {
     }
 
     /// The unresolved injections first, and otherwise the latest first.
-    package func injections() async throws(ChainError) -> [InjectionSummary] {
+    package func injections() async throws(ChainError) -> [Judgment] {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             // In this order, the evidence is not older than the head and the records.
             answer.records = try await client.injectionRecords(of: answer.view.address)
@@ -73,7 +73,7 @@ package struct NetworkInquiry: Sendable {
                 throw .unavailable(reason: error.description)
             }
         }
-        return InjectionSummary.all(in: answers.flatMap(\.records), answers.map(\.view))
+        return Judgment.all(in: answers.flatMap(\.records), answers.map(\.view).evidence)
     }
 
     /// The same without their proofs. Nodes that allow no fault injection have none.
@@ -98,13 +98,13 @@ package struct NetworkInquiry: Sendable {
         }.filter { $0.skew != .zero }.map { ($0.view.name, $0.skew) }
     }
 
-    /// What the culprits say about one injection. Its summary has no evidence.
-    package func injection(_ id: UInt64, from height: Height) async throws(ChainError) -> InjectionSummary? {
+    /// What the culprits say about one injection. No evidence is read.
+    package func injection(_ id: UInt64, from height: Height) async throws(ChainError) -> Judgment? {
         let answers: [Answer] = try await ask { client, answer throws(ChainError) in
             answer.records = try await client.injectionRecords(of: answer.view.address, from: height)
         }
         return InjectionOutcome(answers.flatMap(\.records).filter { $0.id == id && $0.height >= height })
-            .map { InjectionSummary(Judgment($0, FaultEvidence()), answers.map(\.view)) }
+            .map { Judgment($0, FaultEvidence(nodes: answers.map { ($0.view.name, $0.view.address) })) }
     }
 
     /// Reads more from the nodes that have responded to the survey. One that fails now counts as absent.

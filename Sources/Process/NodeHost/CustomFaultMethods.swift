@@ -57,7 +57,7 @@ extension Coordinator {
             (request.level.map { ["--level", $0.rawValue] } ?? []) + request.edits.flatMap { ["--set", "\($0)=\($1)"] }
         let outcome: NetworkOutcome = try await network.run(words).orRPCError()
         guard outcome.exitCode == 0 else { throw .server(outcome.text) }
-        guard let id = try? InjectionReceipt(json: JSONParser.parse(Bytes(outcome.text.utf8))).id else {
+        guard let id = try? JSONParser.parse(Bytes(outcome.text.utf8))["id"]?.unsigned else {
             throw .server("cannot tell whether the fault is scheduled: \(outcome.text)")
         }
         if waits { _ = try await host.submit([.mine(step: nil, run: 0)]).orRPCError() }
@@ -68,9 +68,9 @@ extension Coordinator {
     private func awaitInjection(_ id: UInt64, at height: Height) async throws(RPCError) {
         let poll: Poll = Poll(every: .milliseconds(20), atMost: NetworkOperation.timeout)
         repeat {
-            let summary: InjectionSummary? = try await inquire { try await $0.injection(id, from: height) }
-            if let reason = summary?.reason { throw .server("the fault did not occur: \(reason)") }
-            guard let outcome = summary?.judgment.outcome, outcome.hasOccurred, !outcome.isAwaitingReports else {
+            let judgment: Judgment? = try await inquire { try await $0.injection(id, from: height) }
+            if let reason = judgment?.reason { throw .server("the fault did not occur: \(reason)") }
+            guard let outcome = judgment?.outcome, outcome.hasOccurred, !outcome.isAwaitingReports else {
                 continue
             }
             guard let rule = outcome.unmatchedRules.first else { return }

@@ -14,10 +14,11 @@ import Waiting
 // Arms, cancels and records injections.
 extension Host {
     /// Arms the injection at its effective height, or says why it cannot take effect.
-    func inject(_ injection: Injection, onlyChecking: Bool) -> Result<ScheduledFault, FaultRefusal> {
+    func inject(_ request: Injection, onlyChecking: Bool) -> Result<ScheduledFault, FaultRefusal> {
+        let injection: Injection = request.identified(in: era)
         let effective: Injection = injection.moved(to: byzantine.effectiveHeight(of: injection))
         if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
-        var response: ScheduledFault = .init(effective)
+        var response: ScheduledFault = .init(effective.record(at: node.address, in: era))
         response.initiator = byzantine.initiator(of: effective)
         response.isTooLate = byzantine.isTooLateToInitiate(effective)
         response.mayMove = effective.slack > 0 && byzantine.drawsCommittees
@@ -46,15 +47,14 @@ extension Host {
         let wasSkewed: Bool = id == nil && clockSkew != .zero
         if wasSkewed { setClockSkew(.zero) }
         // A repeating injection can be waiting for two turns.
-        return Set(withdrawn.map(\.id)).subtracting([0]).count + withdrawn.count { $0.id == 0 } + (wasSkewed ? 1 : 0)
-            + released
+        return Set(withdrawn.map(\.id)).count + (wasSkewed ? 1 : 0) + released
     }
 
     private var waitingInjections: [Injection] {
-        byzantine.injectionReports.filter { $0.status == .waiting }.map(\.injection)
+        byzantine.injections.filter { $0.record.status == .waiting }.map(\.injection)
     }
 
-    func injectionReports() -> [InjectionReport] { byzantine.injectionReports }
+    private var era: UInt64 { byzantine.era }
 
     /// Oldest first.
     var injectionRecords: [InjectionRecord] {
@@ -78,7 +78,8 @@ extension Host {
     }
 
     /// Takes up the records and the durable injections of the previous process.
-    func resume(_ resumed: [Injection]) {
+    func resume(_ stored: [Injection]) {
+        let resumed: [Injection] = stored.map { $0.migrated(in: era) }
         do { try injections.load(for: node.address, resuming: resumed) } catch {
             log.error("the records of earlier injections are lost: \(error)")
         }

@@ -36,7 +36,7 @@ struct HostOverrides: OverrideService {
     func nextFaultHeight() async -> Height? {
         let head: Height = service.board.head
         // A repeating fault would leave no two blocks to skip at once.
-        return await host.injectionReports().map(\.injection).filter { !$0.repeats && $0.height > head }.map(\.height)
+        return await host.byzantine.injections.map(\.injection).filter { !$0.repeats && $0.height > head }.map(\.height)
             .min()
     }
 

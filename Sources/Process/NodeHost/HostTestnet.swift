@@ -60,21 +60,7 @@ struct HostTestnet: TestnetService {
         return nil
     }
 
-    func injections() async -> [FaultStatus] {
-        await host.injectionReports().map { report in
-            let outcome: FaultStatus.Outcome =
-                switch report.status {
-                case .waiting: .waiting
-                case .bystander: .bystander
-                case .applied(let height, let round): .applied(height: height, round: round)
-                case .missed(let why): .missed(why)
-                }
-            var status: FaultStatus = FaultStatus(
-                ScheduledFault(report.injection), outcome, hasProposed: report.hasProposed)
-            status.matches = report.matches
-            return status
-        }
-    }
+    func injections() async -> [InjectionRecord] { await host.byzantine.injections.map(\.record) }
 
     func callOff(_ id: UInt64?) async -> Int { await host.callOff(id) }
 
@@ -129,14 +115,6 @@ extension Injection {
         censorship = request.account.map { CensorshipTarget(account: $0, censors: request.censors) }
         (id, absent, colluders) = (request.id, request.absent, request.colluders)
         setTiming(isFlexible: request.isFlexible, repeats: request.repeats)
-    }
-}
-
-extension ScheduledFault {
-    init(_ injection: Injection) {
-        self.init(
-            fault: injection.fault.rawValue, level: injection.level, height: injection.height,
-            round: injection.round, seed: injection.seed, actor: injection.actor)
     }
 }
 

@@ -29,6 +29,7 @@ struct InjectionJournal: Sendable {
     mutating func load(for node: Address, resuming resumed: [Injection]) throws {
         guard FileManager.default.fileExists(atPath: recordsPath) else { return }
         let records: [InjectionRecord] = try InjectionRecord.list(of: node).read(JSONValue(file: recordsPath))
+            .map(\.migrated)
         retire(
             records.filter { record in record.status != .waiting || !resumed.contains { $0.id == record.id } },
             because: "the node was restarted")

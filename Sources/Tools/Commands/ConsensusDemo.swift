@@ -75,8 +75,8 @@ struct ConsensusDemo {
     private func silentProposer() async throws {
         try await narrator.step("A proposer stays silent")
         narrator.say("If no block arrives in time, the validators start a new round with the next proposer.")
-        let answer: FaultAnswer = try await inject(.silentProposer, convicting: 0)
-        try await explain(answer.height, "a later round seals the block") {
+        let height: Height = try await inject(.silentProposer, convicting: 0)
+        try await explain(height, "a later round seals the block") {
             $0.ending == .sealed && $0.rounds.count > 1
         }
         narrator.say("The block was only delayed. Nobody is convicted, because a broken link would look the same.")
@@ -89,8 +89,8 @@ struct ConsensusDemo {
             A fork is two sealed blocks with the same block number, or height.
             \(Self.culprit) tries to cause one by proposing different blocks to different validators. This is called equivocation.
             """)
-        let answer: FaultAnswer = try await inject(.equivocatingProposer, convicting: 1)
-        try await explain(answer.height, "only one block is sealed") { $0.ending == .sealed }
+        let height: Height = try await inject(.equivocatingProposer, convicting: 1)
+        try await explain(height, "only one block is sealed") { $0.ending == .sealed }
         narrator.say(
             """
             Only one block is sealed. Two blocks would need three votes each, so six in all.
@@ -120,7 +120,7 @@ struct ConsensusDemo {
             """)
         try await inject(.censorship, convicting: 0)
         let chain: ChainClient = network.chainClient()
-        let account: Address = network.record.accounts[FaultOrder.censoredAccount].address
+        let account: Address = network.record.accounts[FaultLab.censoredAccount].address
         let nonce: UInt64 = try await chain.nonce(of: account, at: .latest)
         try await perform(InjectCommand.self, "inject --cancel")
         try await wait(until: "a censored transfer is included") {
@@ -136,8 +136,8 @@ struct ConsensusDemo {
             Two validators vote for both blocks, which gives four of the six votes.
             They show each honest validator a different block, while the messages between those two are held back.
             """)
-        let answer: FaultAnswer = try await inject(.fork, convicting: 2)
-        try await explain(answer.height, "two blocks are sealed") {
+        let height: Height = try await inject(.fork, convicting: 2)
+        try await explain(height, "two blocks are sealed") {
             $0.ending == .forked && $0.rounds.flatMap(\.sealed).count == 2
         }
         try await waitForHalt()
@@ -148,14 +148,14 @@ struct ConsensusDemo {
             """)
         try await narrator.step("The operators recover from the fork")
         narrator.say("Recovery discards both blocks. This time it keeps the guilty validators, for the next step.")
-        try await recover("recover --keep-validators", at: answer.height, leaving: 4)
+        try await recover("recover --keep-validators", at: height, leaving: 4)
     }
 
     private func invalidBlock() async throws {
         try await narrator.step("Three faulty validators seal an invalid block")
         narrator.say("Three validators are a quorum by themselves. They seal a block that creates money from nothing.")
-        let answer: FaultAnswer = try await inject(.hiddenMint, convicting: 3)
-        try await explain(answer.height, "the honest nodes reject the sealed block") { $0.ending == .invalid }
+        let height: Height = try await inject(.hiddenMint, convicting: 3)
+        try await explain(height, "the honest nodes reject the sealed block") { $0.ending == .invalid }
         narrator.say(
             """
             Votes could not stop this block. But the rangers executed it, got a different result, and halted.
@@ -163,7 +163,7 @@ struct ConsensusDemo {
             """)
         try await narrator.step("The operators remove the guilty validators")
         narrator.say("Recovery discards the invalid block. The chain continues with the one honest validator.")
-        try await recover("recover", at: answer.height, leaving: 1)
+        try await recover("recover", at: height, leaving: 1)
     }
 
     // MARK: The commands
@@ -178,28 +178,27 @@ struct ConsensusDemo {
         say("")
     }
 
-    /// Runs the trial of `inject --wait`, and checks how many validators it convicts.
+    /// Runs the trial of `inject --wait`, checks how many validators it convicts, and returns its height.
     @discardableResult
-    private func inject(_ fault: FaultKind, convicting count: Int) async throws -> FaultAnswer {
+    private func inject(_ fault: FaultKind, convicting count: Int) async throws -> Height {
         // A node that lags behind would miss its part in the fault.
         try await network.barrier()
-        var order: FaultOrder = .init(
-            fault: fault, level: nil, node: Self.culprit, height: .ahead(2), round: nil, seed: 0)
-        if fault == .censorship {
-            try order.censor(nil, by: [], in: network)
-            order.height = .ahead(1)
-        }
-        show("inject \(fault.rawValue)\(order.node.map { " --node \($0)" } ?? "") --wait")
+        let lab: FaultLab = .init(network)
+        let node: String? = fault == .censorship ? nil : Self.culprit
+        var injection: Injection = try lab.injection(of: fault, by: node)
+        if fault == .censorship { injection.censorship = try lab.censorship(of: nil, by: []) }
+        show("inject \(fault.rawValue)\(node.map { " --node \($0)" } ?? "") --wait")
         let lookout: FaultLookout = try await .init(for: fault, at: nil, in: network)
         var trial: FaultTrial = .init(
-            order, observers: try lookout.observers, requirement: .any, patience: Self.timeout)
+            injection, at: .ahead(fault == .censorship ? 1 : 2), observers: try lookout.observers, requirement: .any,
+            patience: Self.timeout)
         if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: true) }
         let answer: FaultAnswer = try await trial.run(in: network) { _ in }
         try Task.checkCancellation()
         narrator.say(answer.lines(in: network).joined(separator: "\n"))
-        try check(answer.isAsExpected == true, "the fault is detected, and no honest node is accused")
-        try check(answer.convicted.count == count, "it convicts \(count.counted("validator"))")
-        return answer
+        try check(answer.judgment.isAsExpected == true, "the fault is detected, and no honest node is accused")
+        try check(answer.judgment.convicted.count == count, "it convicts \(count.counted("validator"))")
+        return answer.judgment.outcome.injection.height
     }
 
     /// Prints what `explain` reports once that supports the claim, or else its last report.

@@ -160,21 +160,23 @@ struct InjectCommand: CheckCommand {
 
     private func showStatus() async throws {
         let inquiry: NetworkInquiry = try await FaultLab(options.open()).inquiry()
-        let injections: [InjectionSummary] = try await inquiry.injections()
+        let injections: [Judgment] = try await inquiry.injections()
         guard !json else { return sayJSON(.array(injections.map(\.json))) }
         for (node, skew) in try await inquiry.skews() {
             say("The clock of \(node) is \(skew < .zero ? "\((.zero - skew).text) behind" : "\(skew.text) ahead").")
         }
         guard !injections.isEmpty else { return say("No running node knows of an injection.") }
         var table: Table = Table("FAULT", "LEVEL", "BLOCK", "CULPRITS", "RESULT")
-        for summary in injections {
-            let injection: InjectionRecord = summary.injection
-            let all: [String] = summary.culprits + summary.silenced.map { "\($0) (stays silent)" }
+        for judgment in injections {
+            let injection: InjectionRecord = judgment.injection
+            let all: [String] =
+                judgment.activeCulprits.map(judgment.name)
+                + judgment.silenced.map { "\(judgment.name(of: $0)) (stays silent)" }
             let culprits: String = all.isEmpty ? "-" : all.joined(separator: ", ")
             table.add(
-                WatchFrame.cut(summary.name, Self.valueLengthMax), injection.level?.rawValue ?? "",
+                WatchFrame.cut(judgment.faultName, Self.valueLengthMax), injection.level?.rawValue ?? "",
                 "\(injection.height)", culprits,
-                summary.text)
+                judgment.text)
         }
         for line in table.lines { say(line) }
     }
@@ -182,7 +184,7 @@ struct InjectCommand: CheckCommand {
     private func cancel() async throws {
         let network: any NetworkView = try await options.open()
         let count: UInt64 = try await FaultLab(network).callOff()
-        let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.judgment.isArmed)
+        let underWay: [Judgment] = try await FaultLab(network).inquiry().injections().filter(\.isArmed)
         let absent: [String] = network.record.council.filter { network.presence(of: $0) != .running }.map(\.name)
         guard !json else {
             return sayJSON([
@@ -190,8 +192,8 @@ struct InjectCommand: CheckCommand {
             ])
         }
         say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
-        for summary in underWay {
-            say("a turn of \(summary.injection.fault) has already begun, and may still occur")
+        for judgment in underWay {
+            say("a turn of \(judgment.injection.fault) has already begun, and may still occur")
         }
         if count > 0 || !underWay.isEmpty, !absent.isEmpty {
             say("not reached, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
@@ -201,17 +203,18 @@ struct InjectCommand: CheckCommand {
     // MARK: Without an answer
 
     private func order(_ name: String) async throws {
-        let (fault, order, network, lookout) = try await prepare(name)
+        let (injection, network, lookout) = try await prepare(name)
         let isIdle = try await network.waitsForTransactions()
-        let scheduled = try await FaultLab(network).inject(order)
+        let scheduled = try await FaultLab(network).inject(injection, at: wish(for: injection))
         guard !json else {
-            let receipt: InjectionReceipt = .init(
-                fault: name, level: scheduled.level.rawValue, height: scheduled.height, round: scheduled.round,
-                id: scheduled.id)
-            return sayJSON(receipt.json)
+            return sayJSON([
+                "fault": .string(name), "level": .string(scheduled.level.rawValue),
+                "height": .integer(scheduled.height),
+                "round": .integer(scheduled.round), "id": .integer(scheduled.id),
+            ])
         }
-        say(Self.announcement(fault, order.custom, scheduled))
-        if let account = order.censorship?.account {
+        say(Self.announcement(of: scheduled))
+        if let account = injection.censorship?.account {
             say("transactions from \(account.hex) are left out until \(network.command("inject --cancel"))")
             return say(
                 lookout.caution
@@ -219,12 +222,14 @@ struct InjectCommand: CheckCommand {
             )
         }
         if repeats { say("it repeats at every turn until \(network.command("inject --cancel"))") }
-        if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
-        guard order.custom?.expectsProof ?? true else {
+        if isIdle, injection.fault.row.duration != .instant {
+            say("this chain reaches that block only with transactions or evm_mine")
+        }
+        guard injection.custom?.expectsProof ?? true else {
             return say("no fault proof is expected; \(network.command("inject --status")) shows the result")
         }
         let proof =
-            fault.isProvable
+            injection.fault.isProvable
             ? "\(network.command("faults")) lists the fault proof"
             : "\(network.command("inject --status")) shows what the nodes report (this fault produces no proof)"
         say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
@@ -233,11 +238,11 @@ struct InjectCommand: CheckCommand {
     /// Room for a hash.
     private static let valueLengthMax: Int = 66
 
-    private static func announcement(
-        _ fault: FaultKind, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
-    ) -> String {
+    private static func announcement(of scheduled: Injection) -> String {
+        let fault: FaultKind = scheduled.fault
+        let custom: FaultDefinition? = scheduled.custom
         let place =
-            scheduled.isAtOnce
+            fault.row.duration == .instant
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
         let summary: String =
             custom?.summary ?? custom?.derivedSummary(valueLengthMax: valueLengthMax) ?? fault.row.summary
@@ -267,15 +272,19 @@ struct InjectCommand: CheckCommand {
             "cannot inject \(fault.rawValue)", reason: "level: expected \(FaultLevel.format.expected), found \(level)")
     }
 
-    private func order(of fault: FaultKind, in network: any NetworkView) throws(TestnetError) -> FaultOrder {
+    private func wish(for injection: Injection) -> HeightWish {
+        height?.wish ?? injection.custom?.height.flatMap(HeightWish.init) ?? .ahead(injection.censorship == nil ? 2 : 1)
+    }
+
+    private func injection(of fault: FaultKind, in network: any NetworkView) throws(TestnetError) -> Injection {
+        let lab: FaultLab = .init(network)
         let custom: FaultDefinition? =
             fault == .custom ? try edits.definition(named: name, seed: seed, level: level, in: network) : nil
-        let chosen: FaultLevel? = custom == nil ? try chosenLevel(of: fault) : custom?.level
-        var order: FaultOrder = FaultOrder(
-            fault: fault, level: chosen, node: node,
-            height: height?.wish ?? custom?.height.flatMap(HeightWish.init) ?? .ahead(2), round: round, seed: seed)
-        (order.custom, order.repeats) = (custom, repeats)
-        guard fault == .censorship else { return order }
+        var injection: Injection = try lab.injection(
+            of: fault, level: custom == nil ? chosenLevel(of: fault) : nil, by: fault == .censorship ? nil : node,
+            round: round, seed: seed, custom: custom)
+        injection.repeats = repeats
+        guard fault == .censorship else { return injection }
         let victim: Address?
         do { victim = try account?.address(in: network) } catch {
             throw .operation("invalid --account", reason: error.readableDescription)
@@ -284,29 +293,33 @@ struct InjectCommand: CheckCommand {
         guard node ?? "all" == "all" || !names.isEmpty else {
             throw .operation("invalid --node", reason: "expected names such as cn1,cn2, or all")
         }
-        try order.censor(victim, by: names, in: network)
-        if let warning = try order.shardWarning(in: network) { Console.complain("warning: \(warning)\n") }
-        if height == nil { order.height = .ahead(1) }
-        return order
+        let target: CensorshipTarget = try lab.censorship(of: victim, by: names)
+        if let warning = try lab.shardWarning(forCensoring: target.account) {
+            Console.complain("warning: \(warning)\n")
+        }
+        injection.censorship = target
+        return injection
     }
 
-    private func prepare(_ name: String) async throws -> (FaultKind, FaultOrder, any NetworkView, FaultLookout) {
+    private func prepare(_ name: String) async throws -> (Injection, any NetworkView, FaultLookout) {
         let (fault, network): (FaultKind, any NetworkView) = try await (known(name), options.open())
         try await network.awaitReplacedPods(of: node?.split(separator: ",").map(String.init) ?? [])
-        var order: FaultOrder = try order(of: fault, in: network)
-        if isRandom { order = try await FaultLab(network).buildable(order, keepingLevel: self.level != nil) }
-        order.colluders = colluders?.chosen
-        let level: FaultLevel = fault.level(requestedAs: order.level ?? fault.levels[0])
-        if colluders != nil, let problem = level.problemWithColluders(of: order.custom) {
-            throw ValidationError("--colluders: \(problem)")
+        let lab: FaultLab = .init(network)
+        var injection: Injection = try injection(of: fault, in: network)
+        if isRandom { injection = try await lab.buildable(injection, keepingLevel: level != nil) }
+        if let colluders {
+            if let problem = injection.level.problemWithColluders(of: injection.custom) {
+                throw ValidationError("--colluders: \(problem)")
+            }
+            injection.colluders = try lab.addresses(of: colluders.chosen)
         }
-        return (fault, order, network, try await FaultLookout(for: fault, at: order.level, in: network))
+        return (injection, network, try await FaultLookout(for: fault, at: injection.level, in: network))
     }
 
     private func preview(_ name: String) async throws -> Verdict {
         let network: any NetworkView = try await options.open()
-        let order: FaultOrder = try order(of: known(name), in: network)
-        let result: DryRunResult = try await FaultLab(network).dryRun(order)
+        let injection: Injection = try injection(of: known(name), in: network)
+        let result: DryRunResult = try await FaultLab(network).dryRun(injection)
         if json {
             sayJSON(result.json)
         } else if let reason = result.reason {
@@ -319,8 +332,8 @@ struct InjectCommand: CheckCommand {
         }
         let found: String? = result.verdict == .provable ? result.rule : "none"
         // A dry run builds the block, and applies no message rules.
-        guard let expected = order.custom?.expectedRule, expected != found,
-            found != "none" || order.custom?.messages.isEmpty == true
+        guard let expected = injection.custom?.expectedRule, expected != found,
+            found != "none" || injection.custom?.messages.isEmpty == true
         else { return .yes }
         Console.complain("Not as expected: the fault file expects \(expected).\n")
         return .no
@@ -329,7 +342,7 @@ struct InjectCommand: CheckCommand {
     // MARK: With an answer
 
     private func ask(_ name: String, for patience: Duration) async throws -> Verdict {
-        let (fault, order, network, lookout) = try await prepare(name)
+        let (injection, network, lookout) = try await prepare(name)
         let requirement = require?.requirement ?? .any
         guard requirement == .any || !network.record.rangers.isEmpty else {
             throw TestnetError.operation(
@@ -337,8 +350,10 @@ struct InjectCommand: CheckCommand {
                 reason: "the network has no ranger; add one with \(network.command("add ranger"))")
         }
         try lookout.checkThatChainGoesOn()
-        var trial = FaultTrial(order, observers: try lookout.observers, requirement: requirement, patience: patience)
-        if fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
+        var trial = FaultTrial(
+            injection, at: wish(for: injection), observers: try lookout.observers, requirement: requirement,
+            patience: patience)
+        if injection.fault == .censorship { trial.allowForCensorship(in: network, sendingTransfers: account == nil) }
         trial.isRandom = isRandom
         let isQuiet = json
         var answer: FaultAnswer = try await untilInterrupted { [trial] () async -> Result<FaultAnswer, TestnetError> in
@@ -346,7 +361,7 @@ struct InjectCommand: CheckCommand {
                 return .success(
                     try await trial.run(in: network) { scheduled in
                         guard !isQuiet else { return }
-                        say(Self.announcement(fault, order.custom, scheduled))
+                        say(Self.announcement(of: scheduled))
                         if let caution = lookout.caution { say(caution) }
                     })
             } catch {
@@ -356,7 +371,8 @@ struct InjectCommand: CheckCommand {
         if !json { for line in answer.lines(in: network) { say(line) } }
         if let forged = await answer.askForForgery(in: network), !json { say(forged) }
         let kind: Verdict.Kind =
-            answer.isInterrupted ? .interrupted : answer.isAsExpected.map { $0 ? .yes : .no } ?? .unknown
+            answer.judgment.evidence.wait.ending == .interrupted
+            ? .interrupted : answer.judgment.isAsExpected.map { $0 ? .yes : .no } ?? .unknown
         if json, kind != .unknown { sayJSON(answer.json) }
         return Verdict(kind, document: answer.json)
     }

@@ -36,21 +36,17 @@ extension Comparison {
     /// The steps whose fault file has an `expect.rule` that is not met so far.
     var unmetFileExpectations: [(reason: String, isChecked: Bool)] {
         seen.acts.compactMap { act in
-            guard let rule = scenario.steps[act.step].edits?["expect.rule"], act.isConfirmed,
-                let judgment = seen.judgment(of: act)
+            guard scenario.steps[act.step].edits != nil, act.isConfirmed, let judgment = seen.judgment(of: act),
+                let rule = judgment.outcome.injection.expectedRule
             else { return nil }
-            let found: [String] = judgment.proofs.map(\.proof.rule).distinct
-            guard rule == "none" ? found.isEmpty : found.contains(rule) else {
-                return (
-                    "the fault file expects \(rule), but \(found.isEmpty ? "nothing" : found.joined(separator: ", ")) is proven",
-                    true
-                )
+            let height: Height = judgment.outcome.injection.height
+            let isWitnessed: Bool = !seen.witnesses(of: height, after: act, except: culprits).isEmpty
+            guard let isMet = judgment.hasExpectedProofs(isWitnessed: isWitnessed) else {
+                return ("the fault file expects none, but no honest node has validated block \(height)", false)
             }
-            guard rule == "none" else { return nil }
-            let isPassed: Bool = !seen.witnesses(of: act.height ?? 0, after: act, except: culprits).isEmpty
-            return isPassed
-                ? nil
-                : ("the fault file expects none, but no honest node has validated block \(act.height ?? 0)", false)
+            let found: String = judgment.proofs.map(\.proof.rule).distinct.joined(separator: ", ")
+            return isMet
+                ? nil : ("the fault file expects \(rule), but \(found.isEmpty ? "nothing" : found) is proven", true)
         }
     }
 }

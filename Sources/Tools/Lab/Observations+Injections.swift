@@ -14,7 +14,7 @@ extension Observations {
     public mutating func tell(_ new: [InjectionRecord], of node: Address) {
         records.removeAll { old in
             old.node == node
-                && (old.status == .waiting || new.contains { $0.height == old.height && $0.isOfSameInjection(as: old) })
+                && (old.status == .waiting || new.contains { $0.height == old.height && $0.id == old.id })
         }
         for record in new { add(record, to: \.records) }
         followInjections()
@@ -29,8 +29,6 @@ extension Observations {
             followInjections()
         }
     }
-
-    package mutating func forgetRecords(of act: Act) { records.removeAll(where: act.isMeant) }
 
     public func outcome(of act: Act) -> InjectionOutcome? { InjectionOutcome(records.filter(act.isMeant)) }
 
@@ -61,9 +59,7 @@ extension Observations {
     }
 
     /// The message rules of an injection that have matched nothing, each with its node.
-    package func unmatchedRules(of act: Act) -> [String] {
-        (outcome(of: act)?.unmatchedRules ?? []).map { naming("\($0.path) at \($0.node.short)") }.distinct.sorted()
-    }
+    func unmatchedRules(of act: Act) -> [String] { judgment(of: act)?.unmatchedRules ?? [] }
 
     /// The faults whose proofs the runner has checked and found valid.
     package var verifiedFaults: [ObservedFault] {

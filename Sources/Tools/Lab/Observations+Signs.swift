@@ -35,11 +35,13 @@ extension Observations {
         }
     }
 
-    /// The verdict on the injection of a step. Proofs that the runner has found invalid do not count.
-    public func judgment(of act: Act, hasTimedOut: Bool = false) -> Judgment? {
-        guard let outcome = outcome(of: act) else { return nil }
+    /// The verdict on the injection of a step.
+    public func judgment(of act: Act) -> Judgment? { outcome(of: act).map { Judgment($0, evidence(since: act)) } }
+
+    /// Proofs that the runner has found invalid do not count.
+    public func evidence(since act: Act) -> FaultEvidence {
         let refused: [Hash32] = proofs.filter { $0.refusal != nil }.map(\.id)
-        var evidence: FaultEvidence = .init()
+        var evidence: FaultEvidence = .init(nodes: nodes.map { ($0.name, $0.address) })
         evidence.heads = heads
         evidence.proofs = faults.compactMap { observed in
             refused.contains(observed.report.id)
@@ -52,6 +54,6 @@ extension Observations {
                 && arrivals.contains { $0.node == seen.node && $0.sign.block == seen.sign.block && $0.at >= seen.at }
             return seen.at < act.at || hasEnded ? nil : address(of: seen.node).map { .init(seen.sign, by: $0) }
         }
-        return Judgment(outcome, evidence, hasTimedOut: hasTimedOut)
+        return evidence
     }
 }

@@ -1,32 +1,39 @@
 internal import ChainClient
 internal import Configuration
 internal import FaultCatalog
-internal import Incidents
+package import Incidents
 internal import Lab
-public import Launcher
-internal import Misconduct
+package import Launcher
+package import Misconduct
 internal import Primitives
 import Ranger
 internal import Waiting
 
-/// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
-/// lab's own watch and judgement.
-public struct FaultTrial: Sendable {
-    let order: FaultOrder
+/// What `inject --wait` does: it injects a fault into a running network, and collects evidence for a `Judgment`.
+package struct FaultTrial: Sendable {
+    private let injection: Injection
+    private let wish: HeightWish
     /// The names of the nodes that can detect it. The trial waits for the first group. A later group counts only if no earlier one has detected the fault.
-    let observers: [[String]]
-    let requirement: DetectionRequirement
+    private let observers: [[String]]
+    private let requirement: DetectionRequirement
     /// How long after the fault somebody may notice it.
-    private(set) var patience: Duration
+    private var patience: Duration
     /// Whether the trial sends the transactions that are to be censored.
     private var sendsTransfers: Bool = false
     /// Whether the user has not chosen the edit, so that a valid block is no failure.
     package var isRandom: Bool = false
 
     /// - Precondition: `observers` is not empty.
-    public init(_ order: FaultOrder, observers: [[String]], requirement: DetectionRequirement, patience: Duration) {
+    package init(
+        _ injection: Injection, at wish: HeightWish, observers: [[String]], requirement: DetectionRequirement,
+        patience: Duration
+    ) {
         precondition(!observers.isEmpty, "a trial needs observers")
-        (self.order, self.observers, self.requirement, self.patience) = (order, observers, requirement, patience)
+        self.injection = injection
+        self.wish = wish
+        self.observers = observers
+        self.requirement = requirement
+        self.patience = patience
     }
 
     /// Adds the time of the turns that a report of censorship needs.
@@ -46,18 +53,8 @@ public struct FaultTrial: Sendable {
     private static let readingDeadline = Duration.seconds(3)
     private static let lookInterval = Duration.milliseconds(20)
 
-    var mayBeHarmless: Bool { isRandom || order.custom?.mayBeHarmless == true }
-
-    /// Whether the nodes that the requirement names have validated the height of the fault.
-    func isWitnessed(_ seen: Observations, rangers: [String]) -> Bool {
-        guard let act = seen.act(of: 0) else { return false }
-        return requirement.isMet(
-            by: seen.witnesses(of: act.height ?? 0, after: act, except: act.culprits),
-            rangers: rangers.filter { !act.culprits.contains($0) })
-    }
-
     private var needsCounts: Bool {
-        order.fault.row.signs.contains { if case .score = $0 { true } else { false } }
+        injection.fault.row.signs.contains { if case .score = $0 { true } else { false } }
     }
 
     /// Orders the fault and watches until everybody who can has noticed, or it is too late for that.
@@ -66,7 +63,7 @@ public struct FaultTrial: Sendable {
     /// - Throws: Where the fault could not be ordered: then nothing has happened.
     package func run(
         in network: any NetworkView,
-        ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
+        ordered: @Sendable @escaping (Injection) -> Void
     ) async throws(TestnetError) -> FaultAnswer {
         let nodes = network.reachableNodes
         let notebook = LabNotebook(
@@ -86,26 +83,26 @@ public struct FaultTrial: Sendable {
                     group.addTask {
                         await LabTraffic(
                             network: network, kind: .transfers, notebook: notebook,
-                            onlySender: order.censorship?.account
+                            onlySender: injection.censorship?.account
                         ).run()
                     }
                 }
                 if isIdle, !sendsTransfers {
                     // A recovery would mine the blocks again that were requested after a sealed fault.
                     group.addTask {
-                        await network.keepMining(every: order.censorship == nil ? .zero : Self.censoredBlockInterval) {
+                        await network.keepMining(
+                            every: injection.censorship == nil ? .zero : Self.censoredBlockInterval
+                        ) {
                             notebook.observations.needsMoreBlocks
                         }
                     }
                 }
-                let isStuck = await watch(scenario(scheduled), network, notebook)
-                let isInterrupted = Task.isCancelled
+                let isStuck = await watch(scheduled, network, notebook)
+                let ending: InjectionWait.Ending = Task.isCancelled ? .interrupted : isStuck ? .stalled : .finished
                 var seen = await ProofReader(network: network, notebook: notebook).run()
                 await seen.readRecordsOfAccused(among: nodes, of: network)
                 return .success(
-                    FaultAnswer(
-                        self, scheduled, seen, rangers: network.record.rangers.map(\.name), isStuck: isStuck,
-                        isInterrupted: isInterrupted))
+                    answer(to: scheduled, seen, rangers: network.record.rangers.map(\.name), ending: ending))
             } catch {
                 return .failure(error)
             }
@@ -115,7 +112,7 @@ public struct FaultTrial: Sendable {
 
     private func commit(
         in network: any NetworkView, _ notebook: LabNotebook
-    ) async throws(TestnetError) -> FaultLab.Scheduled {
+    ) async throws(TestnetError) -> Injection {
         // What was there before must be known, or it would be taken for what comes of the fault.
         let oracles: [Observations.Oracle] = [.faults, .notices] + (needsCounts ? [.scores] : [])
         await wait(notebook, atMost: Self.readingDeadline) { seen in
@@ -126,22 +123,50 @@ public struct FaultTrial: Sendable {
             }
         }
         let begin = notebook.now
-        let scheduled = try await FaultLab(network).inject(order)
+        let scheduled = try await FaultLab(network).inject(injection, at: wish)
         var act = Observations.Act(step: 0, at: begin, effect: nil)
-        act.arm(order, as: scheduled)
-        notebook.tell { seen in
-            // Without ids, the records of a cancelled injection would be taken for those of this one, which repeats it.
-            if scheduled.id == 0 { seen.forgetRecords(of: act) }
-            seen.tell(act)
-        }
+        act.arm(scheduled, isFlexible: wish.isFlexible)
+        notebook.tell { $0.tell(act) }
         return scheduled
     }
 
+    /// Hands all that was seen to the judge.
+    ///
+    /// - Parameters:
+    ///   - rangers: All rangers of the network, whether or not they are running.
+    ///   - ending: Nil while the wait lasts.
+    func answer(to scheduled: Injection, _ seen: Observations, rangers: [String], ending: InjectionWait.Ending?)
+        -> FaultAnswer
+    {
+        guard let act = seen.act(of: 0) else { preconditionFailure("the injection has not been scheduled") }
+        let assessments: [Assessment] = observers.map { assess(scenario(scheduled), seen, observers: $0) }
+        let assessment: Assessment =
+            assessments.first { $0.findings.contains { !$0.detections.isEmpty } } ?? assessments[0]
+        var evidence: FaultEvidence = seen.evidence(since: act)
+        evidence.wait.requirement = requirement
+        evidence.wait.mayBeHarmless = isRandom || scheduled.custom?.mayBeHarmless == true
+        evidence.wait.rangers = rangers
+        evidence.wait.observers = rangers.isEmpty ? observers[0] : rangers
+        evidence.wait.ending = ending
+        for detection in assessment.findings.flatMap(\.detections).sorted(by: { $0.after < $1.after })
+        where !evidence.wait.detections.contains(where: { $0.node == detection.by }) {
+            evidence.wait.detections.append((detection.by, detection.after))
+        }
+        evidence.wait.witnesses = seen.witnesses(of: act.height ?? 0, after: act, except: act.culprits)
+        evidence.wait.verifiedProofs = seen.verifiedFaults.map(\.report.id)
+        evidence.wait.wrongAccusations = assessment.wrongAccusations
+        evidence.wait.unreadProofs = assessment.unreadProofs
+        // Until a node has served its record, only the request is known.
+        let outcome: InjectionOutcome = seen.outcome(of: act) ?? .init(scheduled.record(at: .zero, in: 0))
+        return FaultAnswer(
+            judgment: Judgment(outcome, evidence), scheduled: scheduled, patience: patience, proofs: assessment.proofs)
+    }
+
     /// The trial as a scenario of one step.
-    func scenario(_ scheduled: FaultLab.Scheduled) -> Scenario {
-        let (name, level): (String, FaultLevel) = (order.fault.rawValue, scheduled.level)
+    private func scenario(_ scheduled: Injection) -> Scenario {
+        let (name, level): (String, FaultLevel) = (injection.fault.rawValue, scheduled.level)
         return Scenario(
-            name: name, summary: "", fault: name, level: level, seed: order.seed,
+            name: name, summary: "", fault: name, level: level, seed: injection.seed,
             steps: [
                 Scenario.Step(
                     .height(scheduled.height, round: scheduled.round),
@@ -151,7 +176,8 @@ public struct FaultTrial: Sendable {
     }
 
     /// - Returns: Whether the chain stood still before the fault could happen.
-    private func watch(_ scenario: Scenario, _ network: any NetworkView, _ notebook: LabNotebook) async -> Bool {
+    private func watch(_ scheduled: Injection, _ network: any NetworkView, _ notebook: LabNotebook) async -> Bool {
+        let scenario: Scenario = scenario(scheduled)
         var progress = Patience(Self.standstill, from: .now)
         var (isStuck, attempts): (Bool, Int) = (false, 0)
         await wait(notebook, atMost: nil) { seen in
@@ -161,16 +187,16 @@ public struct FaultTrial: Sendable {
             let isRejected: Bool =
                 scenario.level != .availability && findings.contains { !$0.detections.isEmpty && $0.proofIDs.isEmpty }
                 && !needsCounts && seen.nodes.allSatisfy { !$0.isRanger || !observers[0].contains($0.name) }
-                && order.fault.row.observers != .everyNode
+                && injection.fault.row.observers != .everyNode
             // A sign of the fault may come before the accusation that its file forbids.
             let awaitsAccusation: Bool =
-                order.custom?.expectedRule == "none" && seen.faults.isEmpty
+                injection.custom?.expectedRule == "none" && seen.faults.isEmpty
                 && seen.act(of: 0)?.effect.map { seen.now < $0 + patience } == true
             guard awaitsAccusation || !isRejected && findings.contains(where: \.isOpen) else { return true }
             let isDown = !seen.nodes.contains { network.exists($0.name) }
             if seen.act(of: 0)?.effect == nil {
                 // Censorship occurs only if the account sends something.
-                if order.censorship != nil, seen.now > patience { return true }
+                if injection.censorship != nil, seen.now > patience { return true }
                 let head = seen.blocks.map(\.height).max().map { "\($0)" }
                 isStuck = isDown || progress.isOver(head, at: .now)
             }
@@ -178,26 +204,22 @@ public struct FaultTrial: Sendable {
         }
         // A proof can arrive before the culprits have reported their parts.
         await wait(notebook, atMost: Self.readingDeadline) { seen in
-            if order.censorship != nil { return true }
+            if injection.censorship != nil { return true }
             guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
             return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
         }
         // An attempt by too few colluders has failed only once another block is sealed in its place.
         await wait(notebook, atMost: patience) { seen in
             isStuck || seen.trialOutcome?.isTooFew != true
-                || seen.act(of: 0).flatMap { seen.judgment(of: $0) }?.verdict != .occurred
+                || seen.act(of: 0).flatMap(seen.judgment)?.verdict != .occurred
         }
         let rangers: [String] = network.record.rangers.map(\.name)
         await wait(notebook, atMost: Self.readingDeadline) { seen in
-            guard let judgment = seen.act(of: 0).flatMap({ seen.judgment(of: $0) }), judgment.hasOccurred else {
-                return true
-            }
-            return judgment.isAsExpected(
-                isDetected: true, isWitnessed: isWitnessed(seen, rangers: rangers), mayBeHarmless: mayBeHarmless) != nil
+            !answer(to: scheduled, seen, rangers: rangers, ending: nil).judgment.lacksWitness
         }
         // A culprit that has reported late may have begun another attempt, whose time is not over.
         guard !isStuck, !Task.isCancelled, notebook.observations.missedAttemptCount > attempts else { return isStuck }
-        return await watch(scenario, network, notebook)
+        return await watch(scheduled, network, notebook)
     }
 
     private func wait(

@@ -167,25 +167,26 @@ struct LabHands: Sendable {
         guard let fault = FaultKind(rawValue: fault) else {
             throw .operation("unknown fault \(fault)", reason: "`inject --list` lists all faults")
         }
+        let step: Scenario.Step = scenario.steps[act.step]
         let next = notebook.observations.nextFaultHeight
-        var order = FaultOrder(
-            fault: fault, level: level, node: nil,
-            height: next.isForced ? .earliest(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
-        if case .height(let height, let round) = moment {
-            (order.height, order.round) = (
-                scenario.steps[act.step].isFlexible ? .earliest(height) : .absolute(height), round
-            )
+        var wish: HeightWish = next.isForced ? .earliest(next.height) : .ahead(Observations.faultLead)
+        var round: UInt64?
+        if case .height(let height, let givenRound) = moment {
+            wish = step.isFlexible ? .earliest(height) : .absolute(height)
+            round = givenRound
         }
-        (order.repeats, order.colluders) = (scenario.steps[act.step].repeats, scenario.steps[act.step].colluders)
-        if case .node(let name) = culprit { order.node = name }
-        if let censors = scenario.steps[act.step].censors { try order.censor(nil, by: censors, in: network) }
-        do {
-            order.custom = try scenario.steps[act.step].edits.map { try FaultDefinition($0).resolved(in: network) }
-        } catch {
+        let node: String? = if case .node(let name) = culprit, step.censors == nil { name } else { nil }
+        let custom: FaultDefinition?
+        do { custom = try step.edits.map { try FaultDefinition($0).resolved(in: network) } } catch {
             throw .operation("invalid fault", reason: "\(error)")
         }
-        let scheduled = try await FaultLab(network).inject(order)
-        act.arm(order, as: scheduled)
+        let lab: FaultLab = .init(network)
+        var injection: Injection = try lab.injection(
+            of: fault, level: level, by: node, round: round, seed: scenario.seed, custom: custom)
+        injection.repeats = step.repeats
+        injection.colluders = try step.colluders.map(lab.addresses)
+        if let censors = step.censors { injection.censorship = try lab.censorship(of: nil, by: censors) }
+        act.arm(try await lab.inject(injection, at: wish), isFlexible: wish.isFlexible)
     }
 
     // MARK: Clients

@@ -147,7 +147,7 @@ struct LabWatch: Sendable {
         do throws(ChainError) {
             let records: [InjectionRecord] = try await client.injectionRecords(of: node.address).filter {
                 // A repeating order may have begun before the watch.
-                ($0.height > known.past || $0.repeats) && $0.era ?? .max >= known.era ?? 0
+                ($0.height > known.past || $0.repeats) && $0.era >= known.era ?? 0
             }
             notebook.tell { $0.tell(records, of: node.address) }
             return true

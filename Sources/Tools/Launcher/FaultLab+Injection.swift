@@ -18,21 +18,27 @@ extension FaultLab {
     private static let checkMargin: Height = 1_000
 
     private enum Attempt {
-        case scheduled(Scheduled)
+        case scheduled(Injection)
         /// The fault will not occur.
         case tooLate(for: Height, TestnetError)
     }
 
     /// Sends the order to the running nodes, so that each knows its part: the acting node commits the fault,
     /// and for level S a quorum skips its checks at that height.
-    public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
-        let plan: InjectionPlan = try await plan(order)
+    ///
+    /// - Returns: The injection as the nodes have scheduled it, with its id and its height.
+    package func inject(_ requested: Injection, at wish: HeightWish) async throws(TestnetError) -> Injection {
+        var injection: Injection = requested
+        injection.id = .random(in: 1...Injection.idMax)
+        try await chooseAudience(of: &injection, at: wish)
         var informed: [NodeRecord] = []
-        do throws(TestnetError) { return try await schedule(plan, informing: &informed) } catch {
+        do throws(TestnetError) { return try await schedule(injection, at: wish, informing: &informed) } catch {
             // An order that any node has refused must not occur at the others.
             var kept: [String] = []
             for node in informed {
-                do throws(TestnetError) { _ = try await call(TestnetAPI.cancelInjections(plan.id), on: [node]) } catch {
+                do throws(TestnetError) {
+                    _ = try await call(TestnetAPI.cancelInjections(injection.id), on: [node])
+                } catch {
                     kept.append(node.name)
                 }
             }
@@ -44,49 +50,52 @@ extension FaultLab {
     }
 
     /// - Parameter informed: The nodes that may have accepted the order, even if this fails.
-    private func schedule(_ plan: InjectionPlan, informing informed: inout [NodeRecord]) async throws(TestnetError)
-        -> Scheduled
+    private func schedule(_ injection: Injection, at wish: HeightWish, informing informed: inout [NodeRecord])
+        async throws(TestnetError) -> Injection
     {
-        let order: FaultOrder = plan.order
         var (failures, earliest): (Height, Height) = (0, 0)
         while true {
-            let head: Height = try await head(of: plan.nodes)
+            let head: Height = try await head(of: audience(of: injection))
             let margin: Height = (1 << failures) - 1
-            let height: Height = max(order.height.height(from: head) + margin, earliest)
+            let height: Height = max(wish.height(from: head) + margin, earliest)
             guard height > head else { throw Self.cannotInject(at: height, "block \(head) is already sealed") }
-            switch try await attempt(plan, at: height, after: head, informing: &informed) {
+            switch try await attempt(
+                injection.moved(to: height), isFlexible: wish.isFlexible, after: head, informing: &informed)
+            {
             case .scheduled(let scheduled): return scheduled
             case .tooLate(let missed, let error):
                 (failures, earliest) = (failures + 1, missed + 1)
-                guard failures < Self.attemptsMax, order.height.isFlexible else { throw error }
+                guard failures < Self.attemptsMax, wish.isFlexible else { throw error }
             }
         }
     }
 
-    private func plan(_ order: FaultOrder) async throws(TestnetError) -> InjectionPlan {
-        let all: [NodeRecord] = network.record.nodes
-        let colluders: Colluders<Address>? = try order.colluders?.map { name throws(TestnetError) in
-            try network.record.node(name).address
-        }
-        let named: Address? = try order.node.map(network.record.node)?.address ?? colluders?.members.first
+    /// Fills in its actor, and the nodes that do not get it.
+    private func chooseAudience(of injection: inout Injection, at wish: HeightWish) async throws(TestnetError) {
         let diagnosis: Diagnosis = .init(await network.surveyor().ask(.status).survey)
-        let audience: InjectionAudience = try network.plan(
-            from: diagnosis, orSay: "cannot inject \(order.fault.rawValue)"
-        ) { diagnosis throws(PlanRefusal) in
+        let chosen: InjectionAudience = try network.plan(
+            from: diagnosis, orSay: "cannot inject \(injection.fault.rawValue)"
+        ) { [injection] diagnosis throws(PlanRefusal) in
             try InjectionAudience(
-                of: order.fault, by: named,
-                outlastsPartition: order.censorship != nil || order.custom?.messages.isEmpty == false, in: diagnosis)
+                of: injection.fault, by: injection.actor ?? injection.colluders?.members.first,
+                outlastsPartition: injection.censorship != nil || injection.custom?.messages.isEmpty == false,
+                in: diagnosis)
         }
-        let plan: InjectionPlan = .init(
-            order: order, actor: all.first { $0.address == audience.actor },
-            nodes: all.filter { audience.responding.contains($0.address) }, all: all, colluders: colluders)
-        guard let preferred = audience.preferred else { return plan }
-        var smaller: InjectionPlan = plan
-        smaller.nodes = all.filter { preferred.contains($0.address) }
+        let all: [Address] = network.record.nodes.map(\.address)
+        injection.actor = chosen.actor
+        injection.absent = all.filter { !chosen.responding.contains($0) }
+        guard let preferred = chosen.preferred else { return }
         // Far enough ahead that the chain cannot overtake the check.
-        let height: Height = order.height.height(from: (diagnosis.head ?? 0) + Self.checkMargin)
-        let check: FaultRequest = smaller.request(at: height, onlyChecking: true)
-        return try await refusals(of: TestnetAPI.inject(check), at: smaller.nodes).isEmpty ? smaller : plan
+        var smaller: Injection = injection.moved(to: wish.height(from: (diagnosis.head ?? 0) + Self.checkMargin))
+        smaller.absent = all.filter { !preferred.contains($0) }
+        let check: FaultRequest = .init(smaller, isFlexible: wish.isFlexible, onlyChecking: true)
+        if try await refusals(of: TestnetAPI.inject(check), at: audience(of: smaller)).isEmpty {
+            injection.absent = smaller.absent
+        }
+    }
+
+    private func audience(of injection: Injection) -> [NodeRecord] {
+        network.record.nodes.filter { !injection.absent.contains($0.address) }
     }
 
     private func refusals(of request: RPCRequest<some Any>, at nodes: [NodeRecord]) async throws(TestnetError)
@@ -100,22 +109,26 @@ extension FaultLab {
         }.compactMap(\.self)
     }
 
-    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> DryRunResult {
+    package func dryRun(_ injection: Injection) async throws(TestnetError) -> DryRunResult {
         guard let node = network.reachable(network.record.council).first else {
             throw network.unavailable("the council", network.record.council)
         }
-        let plan: InjectionPlan = .init(order: order, actor: nil, nodes: [], all: [])
-        return try await call(TestnetAPI.dryRun(plan.request(at: 1, onlyChecking: false)), on: [node])[0]
+        var request: FaultRequest = .init(injection.moved(to: 1), isFlexible: false, onlyChecking: false)
+        // The node that is asked builds the block, once.
+        request.actor = nil
+        request.repeats = false
+        return try await call(TestnetAPI.dryRun(request), on: [node])[0]
     }
 
     /// A random edit can be impossible to build. It is then only proposed, or loses one edit after the other.
-    package func buildable(_ order: FaultOrder, keepingLevel: Bool) async throws(TestnetError) -> FaultOrder {
-        guard let drawn = order.custom, drawn.editsBlock else { return order }
+    package func buildable(_ injection: Injection, keepingLevel: Bool) async throws(TestnetError) -> Injection {
+        guard let drawn = injection.custom, drawn.editsBlock else { return injection }
         let proposed: FaultDefinition? = keepingLevel ? nil : drawn.proposed
         let smaller: [FaultDefinition] = drawn.reductions + drawn.reductions.flatMap(\.reductions)
         for definition in ([drawn, proposed].compactMap(\.self) + smaller) where definition.editsBlock {
-            var candidate: FaultOrder = order
-            (candidate.custom, candidate.level) = (definition, definition.level)
+            var candidate: Injection = injection
+            candidate.custom = definition
+            candidate.level = definition.level
             do throws(TestnetError) {
                 _ = try await dryRun(candidate)
                 return candidate
@@ -124,22 +137,24 @@ extension FaultLab {
             }
         }
         // The nodes say why it fails.
-        return order
+        return injection
     }
 
     private func attempt(
-        _ plan: InjectionPlan, at wanted: Height, after head: Height, informing informed: inout [NodeRecord]
+        _ injection: Injection, isFlexible: Bool, after head: Height, informing informed: inout [NodeRecord]
     ) async throws(TestnetError) -> Attempt {
-        let (order, actor, nodes): (FaultOrder, NodeRecord?, [NodeRecord]) = (plan.order, plan.actor, plan.nodes)
-        var height: Height = wanted
+        let nodes: [NodeRecord] = audience(of: injection)
+        var height: Height = injection.height
         func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [ScheduledFault] {
-            try await call(TestnetAPI.inject(plan.request(at: height, onlyChecking: onlyChecking)), on: nodes)
+            let request: FaultRequest = .init(
+                injection.moved(to: height), isFlexible: isFlexible, onlyChecking: onlyChecking)
+            return try await call(TestnetAPI.inject(request), on: nodes)
         }
         do throws(TestnetError) {
             // If one node would refuse the order, none gets it.
             var previews: [ScheduledFault] = try await send(to: nodes, onlyChecking: true)
             // A chain that has advanced during the check will also advance while the nodes get the order.
-            if order.height.isFlexible, case let now = try await self.head(of: nodes), now > head {
+            if isFlexible, case let now = try await self.head(of: nodes), now > head {
                 height = max(height, now + 2 + 2 * (now - head))
                 previews = try await send(to: nodes, onlyChecking: true)
             }
@@ -150,27 +165,25 @@ extension FaultLab {
             var responses: [ScheduledFault] = try await send(to: nodes.filter { !initiator.contains($0) })
             responses += try await send(to: initiator)
             if let late = Self.lateness(in: responses) { return late }
-            height = responses.map(\.height).max() ?? height
-            return .scheduled(
-                Scheduled(
-                    height: height, round: responses.compactMap(\.round).max() ?? 0,
-                    level: responses.compactMap(\.level).first ?? order.level ?? order.fault.levels[0],
-                    isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
-                    mayMove: responses.contains(where: \.mayMove)))
+            var scheduled: Injection = injection.moved(to: responses.map(\.height).max() ?? height)
+            scheduled.mayMove = responses.contains(where: \.mayMove)
+            return .scheduled(scheduled)
         } catch {
-            if order.height.isFlexible, try await activeHeight(of: nodes) >= height {
+            if isFlexible, try await activeHeight(of: nodes) >= height {
                 return .tooLate(for: height, error)
             }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
             throw .operation(
-                "cannot inject \(order.fault.rawValue)",
-                reason: try await absenceFromCouncil(plan) ?? explain(refusal.message))
+                "cannot inject \(injection.fault.rawValue)",
+                reason: try await absenceFromCouncil(injection) ?? explain(refusal.message))
         }
     }
 
     /// Nil unless the order names a validator that has left the council.
-    private func absenceFromCouncil(_ plan: InjectionPlan) async throws(TestnetError) -> String? {
-        guard let actor = plan.actor, actor.role == .council, plan.order.fault.row.author != .ranger else { return nil }
+    private func absenceFromCouncil(_ injection: Injection) async throws(TestnetError) -> String? {
+        guard let actor = network.record.council.first(where: { $0.address == injection.actor }),
+            injection.fault.row.author != .ranger
+        else { return nil }
         let council: Council = try await onChain { () throws(ChainError) in
             try await network.chainClient().council(sealing: .pending)
         }

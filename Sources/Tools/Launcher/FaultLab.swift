@@ -2,42 +2,15 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
-public import FaultCatalog
+internal import FaultCatalog
 internal import FaultProofs
 package import IncidentClient
 public import Incidents
 internal import JSON
-package import Misconduct
 package import NodeAPI
 public import Primitives
 internal import Ranger
 internal import Waiting
-
-/// A fault to be committed on purpose.
-public struct FaultOrder: Sendable {
-    public var fault: FaultKind
-    /// nil: the fault's usual one.
-    public var level: FaultLevel?
-    /// Who commits it; nil: the proposer of the height.
-    public var node: String?
-    public var height: HeightWish
-    /// nil: the fault's usual one.
-    public var round: UInt64?
-    public var seed: UInt64
-    package var custom: FaultDefinition?
-    /// Whether it occurs at every turn until it is cancelled.
-    public var repeats: Bool = false
-    package var censorship: CensorshipTarget?
-    /// By name. Nil for as many as the fault needs.
-    public var colluders: Colluders<String>?
-
-    public init(
-        fault: FaultKind, level: FaultLevel?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
-    ) {
-        (self.fault, self.level, self.node, self.height) = (fault, level, node, height)
-        (self.round, self.seed) = (round, seed)
-    }
-}
 
 /// A height as users give it: "120" is that block, "+2" the second after the present head.
 public enum HeightWish: Hashable, Sendable {
@@ -77,23 +50,6 @@ public struct FaultLab: Sendable {
 
     package init(_ network: any NetworkView) {
         (self.network, verifier) = (network, ProofVerifier(network))
-    }
-
-    public struct Scheduled: Sendable {
-        /// Where the fault is going to happen: for a proposer's fault, at the acting node's turn.
-        public let height: Height
-        public let round: UInt64
-        public let level: FaultLevel
-        /// Whether it happens now, whatever the height: a lying ranger does not wait for its turn.
-        public let isAtOnce: Bool
-        /// Who was named; nil where it is whose turn it is.
-        package let actor: Address?
-        /// Nodes that took the order.
-        public let nodes: [String]
-        /// Zero if a node runs a release without injection records.
-        public var id: UInt64 = 0
-        /// Whether `height` is only the earliest one, because committees are drawn.
-        public var mayMove: Bool = false
     }
 
     /// Withdraws every fault that was ordered and has not begun, at every running node.

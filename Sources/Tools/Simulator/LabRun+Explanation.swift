@@ -22,7 +22,7 @@ extension LabRun {
     }
 
     /// What `inject --status` reports.
-    var injections: [InjectionSummary] {
+    var injections: [Judgment] {
         let records: [InjectionRecord] = running.flatMap { index in
             seen.records.filter { $0.node == world.machines[index].address }.map { record in
                 var record: InjectionRecord = record
@@ -30,7 +30,7 @@ extension LabRun {
                 return record
             }
         }
-        return InjectionSummary.all(in: records, views(of: nil))
+        return Judgment.all(in: records, views(of: nil).evidence)
     }
 
     var diagnosis: Diagnosis { world.diagnosis(of: indices) }

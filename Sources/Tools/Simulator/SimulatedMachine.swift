@@ -3,6 +3,7 @@ import Consensus
 public import Crypto
 package import EconomyAgents
 package import FaultProofs
+public import Incidents
 public import Misconduct
 public import Node
 public import Primitives
@@ -154,7 +155,7 @@ public struct SimulatedMachine: Sendable {
     /// The node that runs on it; nil while it is off.
     public var node: Node<SimulatedScheme>? { byzantine?.node }
     /// What became of the orders to misbehave that it was given since it was started.
-    public var injectionReports: [InjectionReport] { byzantine?.injectionReports ?? [] }
+    public var injections: [(injection: Injection, record: InjectionRecord)] { byzantine?.injections ?? [] }
 
     mutating func boot(among witnesses: Witnesses = .init()) {
         life += 1

@@ -38,6 +38,17 @@ class Verdicts(Case):
         wait_until("the second block is signed", lambda: all(one["blocks"] for one in self.status()))
         self.assertEqual([set(one["culprits"]) - set(signers) for one in self.status()], [set(), set()])
 
+    def test_requests_without_an_id_are_judged_apart(self):
+        self.start()
+        for offset, fault in enumerate(("double-commit", "amnesia")):
+            for node in self.network.clients:
+                node("testnet_inject", {"fault": fault, "height": hex(100 + offset)})
+        ids = [[record["id"] for record in node("testnet_injectionRecords")] for node in self.network.clients]
+        self.assertEqual(ids, [ids[0]] * len(ids))
+        self.assertEqual([(one["fault"], one["verdict"]) for one in self.status()], [("amnesia", "armed"), ("double-commit", "armed")])
+        self.assertEqual(self.cn1("testnet_callOff", ids[0][0]), "0x1")
+        self.assertEqual([one["status"] for one in self.cn1("testnet_injections")], ["missed", "waiting"])
+
     def test_the_second_experiment_is_reported_first(self):
         self.start()
         self.cn1.pay()

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import Crypto
 import FaultCatalog
+import Incidents
 import Primitives
 import SystemContracts
 import Testing
@@ -193,7 +194,7 @@ import Testing
         for height in 0..<Height(200) {
             _ = node.inject(Injection(fault: .doubleCommit, level: .conduct, height: 5 + height), at: .zero)
         }
-        #expect(node.injectionReports.count == OrderBook.aheadMax)
+        #expect(node.injections.count == OrderBook.aheadMax)
     }
 
     @Test func `a proposer's fault waits for the turn of who is named`() throws {
@@ -221,10 +222,11 @@ import Testing
         let foreign = Injection(fault: .silentValidator, level: .conduct, height: 1, actor: other)
         let lie = Injection(fault: .lyingRanger, level: .conduct, height: 1)
         for injection in [late, own, foreign, lie] { _ = node.inject(injection, at: .zero) }
-        #expect(node.injectionReports.map(\.injection) == [late, own, foreign, lie])
+        #expect(node.injections.map(\.injection) == [late, own, foreign, lie])
         #expect(
-            node.injectionReports.map(\.status) == [
-                .missed("height 0 was sealed before the injection request arrived"), .waiting, .bystander, .bystander,
+            node.injections.map(\.record.status) == [
+                .missed("height 0 was sealed before the injection request arrived", .timing), .waiting, .bystander,
+                .bystander,
             ])
     }
 
@@ -279,7 +281,7 @@ import Testing
         _ = restarted.inject(order, at: .seconds(1))
         #expect(restarted.orders.isWaiting(order))
         node.declineAsLate(order)
-        #expect(node.injectionReports.count == 1 && !node.orders.isWaiting(order) && node.orders.ahead.isEmpty)
+        #expect(node.injections.count == 1 && !node.orders.isWaiting(order) && node.orders.ahead.isEmpty)
     }
 
     @Test func `settled orders are forgotten beyond a limit, oldest first, and waiting ones never`() throws {
@@ -290,9 +292,9 @@ import Testing
             // A validator has no part in a ranger's fault, so each of these is settled at once.
             _ = node.inject(Injection(fault: .lyingRanger, level: .conduct, height: 1, seed: seed), at: .zero)
         }
-        #expect(node.injectionReports.count == OrderBook.settledMax + 1)
-        try #require(node.injectionReports.count > 1)
-        #expect(node.injectionReports[0] == InjectionReport(waiting))
-        #expect(node.injectionReports[1].injection.seed == 10)
+        #expect(node.injections.count == OrderBook.settledMax + 1)
+        try #require(node.injections.count > 1)
+        #expect(node.injections[0].injection == waiting && node.orders.isWaiting(waiting))
+        #expect(node.injections[1].injection.seed == 10)
     }
 }

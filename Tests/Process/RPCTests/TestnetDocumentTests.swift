@@ -30,13 +30,6 @@ struct `The documents of a test network` {
         #expect(try format.read(format.write([record])) == [record])
     }
 
-    @Test func `the fault status of an earlier release is read as a record`() throws {
-        let fault: ScheduledFault = .init(fault: "fork", level: nil, height: 7, round: nil, seed: 0)
-        let json: JSONValue = TestnetAPI.injections.result.write([FaultStatus(fault, .missed("late"))])
-        let record: InjectionRecord = .init(node: node, fault: "fork", height: 7, status: .missed("late", .impossible))
-        #expect(try InjectionRecord.list(of: node).read(json) == [record])
-    }
-
     @Test func `a position report keeps its progress and its reason`() throws {
         let position: Position = .init(chainID: 1, era: 2, eraID: .zero, height: 3, overrides: [4])
         for progress: PositionReport.Progress in [.reached, .behind("slow"), .blocked("halted")] {

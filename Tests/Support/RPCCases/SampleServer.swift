@@ -179,7 +179,7 @@ final class SampleNode: NodeService, TestnetService {
         .failure(FaultRefusal("there is no fault \(request.fault)"))
     }
 
-    func injections() async -> [FaultStatus] { [] }
+    func injections() async -> [InjectionRecord] { [] }
 
     func holdDrill() async -> FaultRefusal? { FaultRefusal("there is no council") }
 

@@ -122,7 +122,9 @@ struct AssessmentTests {
             (record.id, record.level, record.culprits) = (7, .sealed, liars.map(Run.address))
             return record
         }
-        #expect(InjectionOutcome(records).map { Judgment($0, FaultEvidence(), hasTimedOut: true).verdict } == verdict)
+        var evidence = FaultEvidence()
+        evidence.wait.ending = .finished
+        #expect(InjectionOutcome(records).map { Judgment($0, evidence).verdict } == verdict)
     }
 
     @Test

@@ -4,6 +4,7 @@ import FaultProofs
 import Incidents
 import JSON
 import Lab
+import Misconduct
 import Primitives
 import Testing
 
@@ -31,8 +32,9 @@ struct `The answer to a fault` {
         _ change: (inout Observations) -> Void = { _ in }
     ) -> FaultAnswer {
         let groups = ["rn", "cn"].map { role in running.filter { $0.hasPrefix(role) } }.filter { !$0.isEmpty }
+        let injection = Injection(fault: .doubleCommit, level: .conduct, height: 9)
         let trial = FaultTrial(
-            FaultOrder(fault: .doubleCommit, level: nil, node: nil, height: .absolute(9), seed: 0),
+            injection, at: .absolute(9),
             observers: groups, requirement: requirement,
             patience: .seconds(1))
         var seen = Observations(
@@ -61,9 +63,7 @@ struct `The answer to a fault` {
         }
         seen.now = .seconds(2)
         change(&seen)
-        let scheduled = FaultLab.Scheduled(
-            height: 9, round: 0, level: .conduct, isAtOnce: false, actor: nil, nodes: Self.names)
-        return FaultAnswer(trial, scheduled, seen, rangers: ["rn1", "rn2"], isStuck: isStuck, isInterrupted: false)
+        return trial.answer(to: injection, seen, rangers: ["rn1", "rn2"], ending: isStuck ? .stalled : .finished)
     }
 
     @Test(arguments: [
@@ -75,8 +75,8 @@ struct `The answer to a fault` {
         for running in [Self.names, Self.names.filter { !silent.contains($0) }] {
             for requirement in DetectionRequirement.allCases {
                 let answer = answer(noticed: detectors.map { ($0, 5, "cn1") }, require: requirement, running: running)
-                #expect(answer.isNoticed == met.contains(requirement), "\(requirement), running: \(running)")
-                #expect(answer.missing == silent && answer.json["require"]?.string == requirement.rawValue)
+                #expect(answer.judgment.isNoticed == met.contains(requirement), "\(requirement), running: \(running)")
+                #expect(answer.judgment.missing == silent && answer.json["require"]?.string == requirement.rawValue)
             }
         }
     }
@@ -87,10 +87,9 @@ struct `The answer to a fault` {
         (otherBlock.blocks, otherEra.era) = ([Hash32(Bytes(repeating: 1, count: 32))], 1)
         for record in [otherBlock, otherEra] {
             let answer = answer(noticed: [("rn1", 5, "cn1")]) { seen in
-                seen.forgetRecords(of: seen.acts[0])
                 seen.tell([record], of: record.node)
             }
-            #expect(!answer.isNoticed && answer.verdict == .undetected)
+            #expect(!answer.judgment.isNoticed && answer.judgment.verdict == .undetected)
         }
     }
 
@@ -100,13 +99,14 @@ struct `The answer to a fault` {
             $0.tell([Self.record("cn1", .missed("why", cause))], of: Self.address("cn1"))
         }
         #expect(
-            answer.verdict == (cause == .cancelled ? .cancelled : .missed) && answer.json["attempts"] == .integer(1))
+            answer.judgment.verdict == (cause == .cancelled ? .cancelled : .missed)
+                && answer.json["attempts"] == .integer(1))
     }
 
     @Test
     func `counts a ranger that is in time although another is too late`() {
         let answer = answer(noticed: [("rn2", 7, "cn1"), ("rn1", 1_500, "cn1")], require: .ranger)
-        #expect(answer.isNoticed && answer.missing == ["rn1"])
+        #expect(answer.judgment.isNoticed && answer.judgment.missing == ["rn1"])
     }
 
     @Test
@@ -122,39 +122,42 @@ struct `The answer to a fault` {
                 ProofCheck(of: seen.faults[seen.faults.count - 1].report, byteCount: 259, verifying: nil, refusal: nil))
             seen.tell([InjectionRecord(node: node, fault: "amnesia", height: 9, status: .applied)], of: node)
         }
-        #expect(!answer.isNoticed && answer.verdict == .proven && answer.json["convicted"] == ["cn1"])
+        #expect(!answer.judgment.isNoticed && answer.judgment.verdict == .proven && answer.json["convicted"] == ["cn1"])
     }
 
     @Test
     func `is yes as soon as one ranger has noticed, and names the others`() {
         let all = answer(noticed: [("rn2", 7, "cn1"), ("rn1", 5, "cn1")])
-        #expect(all.isNoticed && all.missing.isEmpty)
-        #expect(all.detections.map(\.by) == ["rn1", "rn2"] && all.assessment.convicted == ["cn1"])
+        #expect(all.judgment.isNoticed && all.judgment.missing.isEmpty)
+        #expect(
+            all.judgment.evidence.wait.detections.map(\.node) == ["rn1", "rn2"] && all.judgment.convicted == ["cn1"])
         let one = answer(noticed: [("rn2", 7, "cn1")])
-        #expect(one.isNoticed && one.missing == ["rn1"] && one.absence == nil)
+        #expect(one.judgment.isNoticed && one.judgment.missing == ["rn1"] && one.judgment.absence == nil)
         #expect(one.json["detectedBy"]?.array?.first?["after"] == .integer(7))
     }
 
     @Test
     func `is no where nobody noticed, and says what kept the fault from happening`() {
         let silence = answer(noticed: [])
-        #expect(!silence.isNoticed && silence.missing == ["rn1", "rn2"] && silence.absence == nil)
-        #expect(answer(noticed: [], applied: false).absence == "cn1: it was called off")
-        #expect(answer(noticed: [], isStuck: true).absence?.hasPrefix("no new block was sealed") == true)
+        #expect(
+            !silence.judgment.isNoticed && silence.judgment.missing == ["rn1", "rn2"] && silence.judgment.absence == nil
+        )
+        #expect(answer(noticed: [], applied: false).judgment.absence == "cn1: it was called off")
+        #expect(answer(noticed: [], isStuck: true).judgment.absence?.hasPrefix("no new block was sealed") == true)
     }
 
     @Test
     func `is no where an honest node is accused, but not where somebody else has told it to misbehave`() {
         let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
         let wrong = answer(noticed: notices)
-        #expect(!wrong.isNoticed && !wrong.detections.isEmpty)
-        #expect(wrong.assessment.wrongAccusations == ["rn1 accuses cn2, which is honest: PAIR E1"])
+        #expect(!wrong.judgment.isNoticed && wrong.judgment.isRequirementMet)
+        #expect(wrong.json["wrongAccusations"] == ["rn1 accuses cn2, which is honest: PAIR E1"])
         for (height, isNoticed) in [(Height(9), true), (8, false)] {
             let two = answer(noticed: notices) { seen in
                 let node = Self.address("cn2")
                 seen.tell([InjectionRecord(node: node, fault: "amnesia", height: height, status: .applied)], of: node)
             }
-            #expect(two.isNoticed == isNoticed)
+            #expect(two.judgment.isNoticed == isNoticed)
         }
     }
 
@@ -162,16 +165,18 @@ struct `The answer to a fault` {
     func `asks an accused node about injections that the last poll missed`(status: String, isNoticed: Bool) async throws
     {
         let server = try await StubServer.start { _ in
-            .ok(#"[{"jsonrpc":"2.0","id":0,"result":[{"fault":"amnesia","height":"0x9","status":"\#(status)"}]}]"#)
+            .ok(
+                #"[{"jsonrpc":"2.0","id":0,"result":[{"id":"0x8","era":"0x0","fault":"amnesia","height":"0x9","status":"\#(status)"}]}]"#
+            )
         }
         let accused = NodeRecord(
             name: "cn2", role: .council, address: Self.address("cn2"), rewardAddress: nil, rpc: server.endpoint,
             listen: server.endpoint)
         let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
         var seen = Observations(nodes: [])
-        #expect(!answer(noticed: notices) { seen = $0 }.isNoticed)
+        #expect(!answer(noticed: notices) { seen = $0 }.judgment.isNoticed)
         await seen.readRecordsOfAccused(among: [accused], of: server.network(of: "cn2", .council))
-        #expect(answer(noticed: notices) { $0 = seen }.isNoticed == isNoticed)
+        #expect(answer(noticed: notices) { $0 = seen }.judgment.isNoticed == isNoticed)
         try await server.stop()
     }
 }

@@ -187,10 +187,9 @@ struct TestNetwork: Sendable {
     func inject(
         _ fault: String, level: String? = nil, node: String? = nil, round: UInt64? = nil
     ) async throws -> Height {
-        let order = FaultOrder(
-            fault: try #require(FaultKind(rawValue: fault)), level: level.flatMap { FaultLevel(named: $0) }, node: node,
-            height: .ahead(4), round: round, seed: 1)
-        return try await FaultLab(network).inject(order).height
+        try await FaultLab(network).inject(
+            try #require(FaultKind(rawValue: fault)), level: level.flatMap { FaultLevel(named: $0) }, by: node,
+            at: .ahead(4), round: round, seed: 1)
     }
 
     /// What one ranger has flagged at `height`.

@@ -1,6 +1,7 @@
 import Chain
 import FaultCatalog
 import FaultProofs
+import Incidents
 import Misconduct
 import Node
 import Primitives
@@ -158,7 +159,7 @@ import Testing
         for machine in report.world.machines where machine.address != liar {
             let node = try #require(machine.node)
             #expect(node.ranger.desk.refusedCount == 1)
-            #expect(machine.injectionReports.map(\.status) == (node.isRanger ? [.bystander] : []))
+            #expect(machine.injections.map(\.record.status) == (node.isRanger ? [.bystander] : []))
             let penalised = report.world.notes.filter { $0.machine == machine.index }.compactMap { entry in
                 if case .peerPenalised(let address, _) = entry.note { address } else { nil }
             }

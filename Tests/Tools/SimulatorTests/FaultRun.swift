@@ -3,6 +3,7 @@ import Crypto
 import FaultCatalog
 import FaultProofs
 import Fixtures
+import Incidents
 import Misconduct
 import Node
 import Primitives
@@ -57,10 +58,9 @@ struct FaultRun {
     }
 
     /// What became of the order, as the node that was given it says.
-    func status(at machine: SimulatedMachine) throws -> InjectionReport.Status {
-        let reports = machine.injectionReports
-        #expect(reports.map(\.injection) == [injection])
-        return try #require(reports.first).status
+    func record(at machine: SimulatedMachine) throws -> InjectionRecord {
+        #expect(machine.injections.map(\.injection) == [injection])
+        return try #require(machine.injections.first).record
     }
 
     /// That the liars say that they have done it in this round, and nobody else says that it was their part.
@@ -69,9 +69,10 @@ struct FaultRun {
     ) throws {
         let (liars, round) = (try cast.liars, round ?? injection.round)
         for machine in world.machines {
-            let isLiar = liars.contains(machine.address)
+            let record = try record(at: machine)
             #expect(
-                try status(at: machine) == (isLiar ? .applied(height: Self.height, round: round) : .bystander),
+                liars.contains(machine.address)
+                    ? record.isApplied(at: Self.height, round: round) : record.status == .bystander,
                 "at \(machine.name)", sourceLocation: sourceLocation)
         }
     }
@@ -105,5 +106,11 @@ struct FaultRun {
             #expect(node.ranger.frozen == nil, sourceLocation: sourceLocation)
             #expect(node.tail.height >= Self.height + 3, sourceLocation: sourceLocation)
         }
+    }
+}
+
+extension InjectionRecord {
+    func isApplied(at height: Height, round: UInt64) -> Bool {
+        status == .applied && appliedHeight == height && appliedRound == round
     }
 }

@@ -69,7 +69,7 @@ import Testing
         #expect(fork.height == FaultRun.height && fork.isSameRound == (example.fault == .fork))
         for machine in world.machines where cast.liars.contains(machine.address) {
             let round = example.fault == .fork ? example.round : example.round + 1
-            #expect(machine.injectionReports.map(\.status) == [.applied(height: FaultRun.height, round: round)])
+            #expect(machine.injections.map { $0.record.isApplied(at: FaultRun.height, round: round) } == [true])
             let said = world.notes.contains {
                 guard $0.machine == machine.index,
                     case .remark(let text) = $0.note

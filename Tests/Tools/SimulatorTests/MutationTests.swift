@@ -72,7 +72,7 @@ import Testing
     @Test func `a sealed edit that leaves the block valid accuses nobody`() throws {
         let restart = Accident(.powerCut(machine: 4, lasting: .milliseconds(700)), at: .milliseconds(1_200))
         let world = try run(unprovable: ["extension.rulesVersion": "0"], [restart]).world
-        #expect(world.machines.flatMap(\.injectionReports).count { $0.status == .applied(height: 2, round: 0) } == 3)
+        #expect(world.machines.flatMap(\.injections).count { $0.record.isApplied(at: 2, round: 0) } == 3)
         #expect(world.oracle.wrongHeight == nil)
     }
 

@@ -53,7 +53,7 @@ import Testing
         var run = try await ScriptedRun([], councils: [4])
         let height = try run.inject(.validatorFault)
         try await run.wait(for: "the proposer to have the injection", isBrief: true) {
-            $0.root.machines.contains { !$0.injectionReports.isEmpty }
+            $0.root.machines.contains { !$0.injections.isEmpty }
         }
         try run.require("the same height", run.height + 2 == height && run.simulation.steadyCouncil(on: 0) != nil)
         let isAccepted = run.simulation.injectFault(.validatorFault, .wrongTransactionsRoot, on: 0)

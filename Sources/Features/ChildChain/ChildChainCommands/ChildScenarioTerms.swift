@@ -122,18 +122,19 @@ struct ForgeAction: ScenarioAction {
             with: network.chain(child.parent).record.chainID
         ).received
         network.note(Forgery(child: child, identity: standing.identity, received: received))
-        let order = FaultOrder(fault: fault, level: .sealed, node: nil, height: .ahead(Self.blocksAhead), seed: 1)
-        let scheduled: FaultLab.Scheduled = try await FaultLab(chain).inject(order)
+        let lab: FaultLab = .init(chain)
+        let scheduled: Injection = try await lab.inject(
+            lab.injection(of: fault, level: .sealed, seed: 1), at: .ahead(Self.blocksAhead))
         try await chain.wait(
             within: Self.timeout, orSay: "the fault did not occur",
             "no validator injected it at height \(scheduled.height)"
         ) { () throws(TestnetError) in
-            let inquiry: NetworkInquiry = try FaultLab(chain).inquiry()
-            let summary: InjectionSummary? = try await onChain { () throws(ChainError) in
+            let inquiry: NetworkInquiry = try lab.inquiry()
+            let judgment: Judgment? = try await onChain { () throws(ChainError) in
                 try await inquiry.injection(scheduled.id, from: scheduled.height)
             }
-            if let reason = summary?.reason { throw .operation("the fault did not occur", reason: reason) }
-            return summary?.judgment.hasOccurred == true
+            if let reason = judgment?.reason { throw .operation("the fault did not occur", reason: reason) }
+            return judgment?.hasOccurred == true
         }
     }
 }

@@ -96,9 +96,8 @@ struct ServiceChainDemo: Sendable {
     }
 
     private func offence(of game: Stage, below main: Stage) async throws {
-        let order = FaultOrder(
-            fault: .hiddenMint, level: .sealed, node: nil, height: .ahead(4), round: nil, seed: 1)
-        let height = try await FaultLab(game.network).inject(order).height
+        let height: Height = try await FaultLab(game.network).inject(
+            .hiddenMint, level: .sealed, at: .ahead(4), seed: 1)
         var found: RegistryCall.Verdict?
         try await until("main to accept the fault proof") { () throws(ChainError) in
             found = try await main.client.verdict(

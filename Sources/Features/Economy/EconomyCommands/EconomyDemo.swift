@@ -190,13 +190,12 @@ struct EconomyDemo: Sendable {
 
     private func offence(_ cast: Cast) async throws {
         let liar = try node("cn3")
-        let order = try await FaultLab(network).inject(
-            FaultOrder(fault: .doubleCommit, level: nil, node: liar.name, height: .ahead(3), seed: 0))
-        narrator.say("\(liar.name) signs two different blocks at height \(order.height).")
+        let height: Height = try await FaultLab(network).inject(.doubleCommit, by: liar.name, at: .ahead(3), seed: 0)
+        narrator.say("\(liar.name) signs two different blocks at height \(height).")
         guard
             case .convicted(let finder, _, _, let guilty, let lost, let toFinder)? = try await event(
-                { if case .convicted = $0 { true } else { false } }, from: order.height)?.event,
-            let entry = try await event({ if case .convicted = $0 { true } else { false } }, from: order.height)
+                { if case .convicted = $0 { true } else { false } }, from: height)?.event,
+            let entry = try await event({ if case .convicted = $0 { true } else { false } }, from: height)
         else { return }
         try check(guilty == [liar.address], "only \(liar.name) is convicted")
         try await reach(entry.height + 1)

@@ -1,6 +1,5 @@
 package import Commands
 import Configuration
-import FaultCatalog
 import JSON
 import LabRunner
 import Launcher
@@ -73,11 +72,7 @@ struct PlasmaFaultAction: ScenarioAction {
         if try fleet.nodes.isEmpty { try await fleet.up(period: PlasmaFleet.shortPeriod) }
         var run = try PlasmaFaultRun(fault, in: fleet)
         let lab: FaultLab = .init(network.root)
-        if !censors.isEmpty {
-            var order: FaultOrder = .init(fault: .censorship, level: nil, node: nil, height: .ahead(1), seed: 0)
-            try order.censor(run.victim.account(), by: censors, in: network.root)
-            _ = try await lab.inject(order)
-        }
+        if !censors.isEmpty { try await lab.censor(run.victim.account(), by: censors) }
         _ = try await run.inject()
         network.note(try await run.awaitOutcome())
         if !censors.isEmpty { _ = try await lab.callOff() }

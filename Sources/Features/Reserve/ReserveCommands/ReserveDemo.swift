@@ -90,8 +90,7 @@ struct ReserveDemo {
         try await chain.requestOnce(CheatCodeAPI.setAutomine(false))
         let transfer = ContractCall(ReserveABI.transfer, (bob.address, Self.coins(10)), to: reserve.address)
         try await chain.submit(reserve.sponsored(transfer, from: alice, by: reserve.dealer))
-        _ = try await lab.inject(
-            FaultOrder(fault: .wrongStorageWrite, level: .sealed, node: nil, height: .ahead(1), seed: 1))
+        try await lab.inject(.wrongStorageWrite, level: .sealed, at: .ahead(1), seed: 1)
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
         let mining = Task { try await chain.requestOnce(CheatCodeAPI.mine(nil)) }
         defer { mining.cancel() }

@@ -72,8 +72,7 @@ struct ShardDemo {
 
     private func attack() async throws {
         let (shard, root) = (try network.shard(Self.attackedShard), network.root.chainClient())
-        let order = FaultOrder(fault: .hiddenMint, level: .sealed, node: nil, height: .ahead(4), round: nil, seed: 1)
-        let height: Height = try await FaultLab(shard).inject(order).height
+        let height: Height = try await FaultLab(shard).inject(.hiddenMint, level: .sealed, at: .ahead(4), seed: 1)
         try await network.wait(for: "the standby committee to take over") {
             let shards: [IndexReport.Shard] = try await network.ask(ShardAPI.status()).index?.shards ?? []
             return shards.dropFirst(Int(Self.attackedShard) - 1).first.map { $0.finalHeight > height } == true

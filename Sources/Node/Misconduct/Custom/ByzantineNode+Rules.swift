@@ -92,9 +92,9 @@ extension ByzantineNode {
 
     /// Optional rules alone are harmless unless a forgery has matched. Only the forger knows that.
     private mutating func noteIfHarmless(_ active: ActiveRules) {
-        guard active.injection.custom?.mayBeHarmless == true, let report = orders.report(of: active.injection),
-            !report.isHarmless,
-            report.culprits?.allSatisfy({ $0 == address }) == true,
+        guard active.injection.custom?.mayBeHarmless == true, let record = orders.record(of: active.injection),
+            !record.isHarmless,
+            record.culprits?.allSatisfy({ $0 == address }) == true,
             !active.rules.contains(where: { $0.isForgery && active.matches[$0.path] ?? 0 > 0 })
         else { return }
         orders.update(active.injection) { $0.isHarmless = true }
@@ -112,12 +112,11 @@ extension ByzantineNode {
             if let unmatched = active.rules.first(where: { active.matches[$0.path] == 0 }) {
                 if isSealed {
                     report(
-                        injection, .missed("the rule \(unmatched.path) never matched at \(node.name)"),
-                        cause: .impossible)
+                        injection, .missed("the rule \(unmatched.path) never matched at \(node.name)", .impossible))
                 }
             } else if active.isLastPart, isSealed || !active.matches.isEmpty {
                 if isSealed { noteIfHarmless(active) }
-                report(injection, .applied(height: injection.height, round: injection.round))
+                report(injection, .applied, at: (injection.height, injection.round))
             }
         }
         activeRules.removeAll { [head = node.tail.header.number] in head > $0.injection.height }

@@ -1,3 +1,4 @@
+public import Incidents
 public import NodeAPI
 public import Primitives
 package import RPCServer
@@ -27,7 +28,7 @@ public protocol TestnetService: Sendable {
     func inject(_ request: FaultRequest, at height: Height) async -> Result<ScheduledFault, FaultRefusal>
 
     /// What became of the orders that this node was given since it started, oldest first.
-    func injections() async -> [FaultStatus]
+    func injections() async -> [InjectionRecord]
 
     /// Withdraws every fault that was ordered and has not begun, or the one with this id.
     ///

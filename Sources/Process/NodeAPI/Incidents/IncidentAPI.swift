@@ -37,10 +37,10 @@ package enum IncidentAPI {
             JSONFormat.array(.addressArgument, max: StoredBranch.accountsMax).described(as: "array of addresses")),
         result: "object", StoredBranch.format)
 
-    package static let injectionStatus: MethodDeclaration<Void, [InjectionSummary]> = .init(
+    package static let injectionStatus: MethodDeclaration<Void, [Judgment]> = .init(
         NetworkMethod.testnet_injectionStatus,
         "Returns the verdict on each injection according to all nodes, as `inject --status --json` does.",
-        result: "array of objects", .array(InjectionSummary.format))
+        result: "array of objects", .array(Judgment.format))
 
     /// Clients use `RPCClient.injectionRecords(of:from:)`, which fills in the node of each record.
     package static let injectionRecords: MethodDeclaration<Height?, [InjectionRecord]> = .init(

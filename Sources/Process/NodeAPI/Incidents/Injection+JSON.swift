@@ -23,7 +23,8 @@ extension InjectionRecord {
         fields.optional("name", \.name, .string, "The name in a fault file.")
         fields.computed(
             "level", .string, get: { $0.level?.rawValue ?? "" }, set: { $0.level = FaultLevel(rawValue: $1) })
-        fields.nullable("era", \.era, .quantity)
+        fields.derived("era", .nullable(.quantity)) { $0.era }
+        fields.check { record, reader throws(JSONMismatch) in record.era = try reader.required("era", .quantity) }
         fields.required("height", \.height, .quantity)
         fields.defaulted("round", \.round, .quantity)
         fields.nullable("node", \.actor, .address)
@@ -49,9 +50,15 @@ extension InjectionRecord {
         fields.defaulted("discarded", \.isDiscarded, .bool)
     }
 
-    private var miss: (reason: String, cause: MissCause)? {
-        get { if case .missed(let reason, let cause) = status { (reason, cause) } else { nil } }
-        set { if let newValue { status = .missed(newValue.reason, newValue.cause) } }
+    /// What `testnet_injections` reports of a record.
+    static let statusFormat: JSONFormat<Self> = .output("FaultStatus") { fields in
+        fields.inline(ScheduledFault.format) { ScheduledFault($0) }
+        fields.computed("matches", .dictionary(.string, .quantity)) { $0.matches.isEmpty ? nil : $0.matches }
+        fields.derived("status", Status.name) { $0.status }
+        fields.computed("appliedHeight", .quantity) { $0.appliedHeight }
+        fields.computed("appliedRound", .quantity) { $0.appliedRound }
+        fields.computed("reason", .string) { $0.miss?.reason }
+        fields.computed("proposed", .bool) { $0.miss != nil && $0.hasProposed ? true : nil }
     }
 }
 
@@ -67,36 +74,42 @@ extension InjectionRecord.Status {
     }
 }
 
-extension InjectionSummary: JSONDocument {
+extension Judgment: JSONDocument {
     private static let detector: JSONFormat<String> = .output("Detector") { $0.derived("node", .string) { $0 } }
 
     package static let format: JSONFormat<Self> = .output("InjectionSummary") { fields in
         fields.derived("id", .integer) { $0.injection.id }
         fields.derived("fault", .string) { $0.injection.fault }
-        fields.derived("name", .string, "The name in the fault file, or else the fault.") { $0.name }
+        fields.derived("name", .string, "The name in the fault file, or else the fault.") { $0.faultName }
         fields.derived("level", .string) { $0.injection.level?.rawValue ?? "" }
         fields.derived("era", .nullable(.integer)) { $0.injection.era }
         fields.derived("height", .integer) { $0.injection.height }
         fields.derived("round", .integer) { $0.injection.round }
-        fields.derived("verdict", .choice) { $0.judgment.verdict }
-        fields.derived("armed", .bool) { $0.judgment.isArmed }
-        fields.derived("discarded", .bool) { $0.judgment.isDiscarded }
-        fields.derived("culprits", .array(.string)) { $0.culprits }
+        fields.derived("verdict", .choice) { $0.verdict }
+        fields.derived("armed", .bool) { $0.isArmed }
+        fields.derived("discarded", .bool) { $0.isDiscarded }
+        fields.derived("culprits", .array(.string)) { $0.activeCulprits.map($0.name) }
         fields.derived("needed", .nullable(.integer), "How many colluders the fault needs.") {
-            $0.judgment.outcome.needed
+            $0.outcome.needed
         }
         fields.derived("blocks", .array(.hash)) {
-            ($0.judgment.outcome.blocks + $0.judgment.occurrences.flatMap(\.blocks)).distinct
+            ($0.outcome.blocks + $0.occurrences.flatMap(\.blocks)).distinct
         }
-        fields.derived("occurrences", .array(.integer)) { $0.judgment.occurrences.map(\.injection.height) }
-        fields.derived("proofs", .array(.hash)) { $0.judgment.proofs.map(\.proof.id).distinct }
-        fields.derived("knownTo", .array(.string), "The nodes that have a proof.") { $0.holders }
-        fields.derived("detectedBy", .array(detector), "The nodes that have a proof or a sign of it.") { $0.detectors }
-        fields.derived("attempts", .integer) { $0.judgment.outcome.missedAttempts.count + 1 }
+        fields.derived("occurrences", .array(.integer)) { $0.occurrences.map(\.injection.height) }
+        fields.derived("proofs", .array(.hash)) { $0.proofs.map(\.proof.id).distinct }
+        fields.derived("knownTo", .array(.string), "The nodes that have a proof.") {
+            $0.proofs.map(\.holder).distinct.map($0.name)
+        }
+        fields.derived("detectedBy", .array(detector), "The nodes that have a proof or a sign of it.") {
+            $0.detectors.map($0.name)
+        }
+        fields.derived("attempts", .integer) { $0.outcome.missedAttempts.count + 1 }
         fields.derived("silenced", .array(.string), "The proposers that stay silent to reach its round.") {
-            $0.silenced
+            $0.silenced.map($0.name)
         }
-        fields.derived("unavailableTo", .array(.string), "The nodes that cannot get its blob.") { $0.nodesLackingBlobs }
+        fields.derived("unavailableTo", .array(.string), "The nodes that cannot get its blob.") {
+            $0.nodesLackingBlobs.map($0.name)
+        }
         fields.derived("reason", .nullable(.string)) { $0.reason }
         fields.derived("text", .string) { $0.text }
     }

@@ -1,5 +1,5 @@
 public import FaultCatalog
-package import Incidents
+public import Incidents
 package import JSON
 public import Primitives
 
@@ -72,53 +72,12 @@ public struct ScheduledFault: Sendable, Hashable {
     }
 }
 
-/// What became of a fault that this node was told to commit.
-public struct FaultStatus: Sendable, Hashable {
-    public enum Outcome: Sendable, Hashable {
-        /// Its height is yet to be sealed.
-        case waiting
-        /// It was not this node's part.
-        case bystander
-        case applied(height: Height, round: UInt64)
-        /// It came to nothing, for this reason.
-        case missed(String)
+extension ScheduledFault {
+    public init(_ record: InjectionRecord) {
+        self.init(
+            fault: record.fault, level: record.level, height: record.height, round: record.round, seed: record.seed,
+            actor: record.actor)
     }
-
-    public let scheduled: ScheduledFault
-    public let outcome: Outcome
-    /// Whether the node has proposed the faulty block of an injection that was missed.
-    public let hasProposed: Bool
-    /// By the path of a message rule: how many messages it has matched.
-    public var matches: [String: Int] = [:]
-
-    public init(_ scheduled: ScheduledFault, _ outcome: Outcome, hasProposed: Bool = false) {
-        (self.scheduled, self.outcome, self.hasProposed) = (scheduled, outcome, hasProposed)
-    }
-}
-
-extension FaultStatus {
-    static let format: JSONFormat<Self> = .output("FaultStatus") { fields in
-        fields.inline(ScheduledFault.format) { $0.scheduled }
-        fields.computed("matches", .dictionary(.string, .quantity)) { $0.matches.isEmpty ? nil : $0.matches }
-        fields.derived("status", InjectionRecord.Status.name) {
-            switch $0.outcome {
-            case .waiting: .waiting
-            case .bystander: .bystander
-            case .applied: .applied
-            case .missed(let reason): .missed(reason, .impossible)
-            }
-        }
-        fields.computed("appliedHeight", .quantity) { $0.turn?.height }
-        fields.computed("appliedRound", .quantity) { $0.turn?.round }
-        fields.computed("reason", .string) { $0.missReason }
-        fields.computed("proposed", .bool) { $0.missReason != nil && $0.hasProposed ? true : nil }
-    }
-
-    private var turn: (height: Height, round: UInt64)? {
-        if case .applied(let height, let round) = outcome { (height, round) } else { nil }
-    }
-
-    private var missReason: String? { if case .missed(let reason) = outcome { reason } else { nil } }
 }
 
 /// What honest nodes would make of a fault's block.
@@ -135,28 +94,5 @@ package struct DryRunResult: JSONDocument {
         fields.required("verdict", \.verdict, .choice)
         fields.nullable("rule", \.rule, .string)
         fields.nullable("reason", \.reason, .string)
-    }
-}
-
-/// The output of `inject --json`. A node reads it when it runs that command for `testnet_proposeBlock`.
-package struct InjectionReceipt: JSONDocument {
-    package var fault: String
-    package var level: String
-    package var height: Height
-    package var round: UInt64
-    package var id: UInt64
-
-    package init(fault: String, level: String, height: Height, round: UInt64, id: UInt64) {
-        (self.fault, self.level, self.height, self.round, self.id) = (fault, level, height, round, id)
-    }
-
-    package static let format: JSONFormat<Self> = .object(
-        "InjectionReceipt", blank: Self(fault: "", level: "", height: 0, round: 0, id: 0)
-    ) { fields in
-        fields.required("fault", \.fault, .string)
-        fields.required("level", \.level, .string)
-        fields.required("height", \.height, .integer)
-        fields.required("round", \.round, .integer)
-        fields.required("id", \.id, .integer)
     }
 }

@@ -1,4 +1,5 @@
 package import FaultCatalog
+package import Incidents
 package import JSON
 import Primitives
 
@@ -20,10 +21,10 @@ package enum TestnetAPI {
             + "if the block is already proposed.",
         .required("fault", fault), result: "the scheduled fault", ScheduledFault.format)
 
-    package static let injections: MethodDeclaration<Void, [FaultStatus]> = .init(
+    package static let injections: MethodDeclaration<Void, [InjectionRecord]> = .init(
         NetworkMethod.testnet_injections,
         "Returns the status of each fault injected into this node: waiting, bystander, applied or missed.",
-        result: "array of objects", .array(FaultStatus.format))
+        result: "array of objects", .array(InjectionRecord.statusFormat))
 
     package static let cancelInjections: MethodDeclaration<UInt64?, Int> = .init(
         NetworkMethod.testnet_callOff,

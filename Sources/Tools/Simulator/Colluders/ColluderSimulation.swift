@@ -119,7 +119,7 @@ struct ColluderSimulation {
         while lab.time < end, isSound {
             step()
             lab.observe()
-            guard let judgment = lab.injections.first?.judgment, judgment.verdict == .failed || judgment.needsRecovery
+            guard let judgment = lab.injections.first, judgment.verdict == .failed || judgment.needsRecovery
             else { continue }
             if judgment.outcome.needed != plan.needed { fail("the threshold is not \(plan.needed)") }
             if judgment.culprits.count != plan.colluders.count { fail("there are \(judgment.culprits.count) culprits") }

@@ -118,7 +118,7 @@ private struct VerdictSimulation {
         }
     }
 
-    private var status: Judgment? { lab.injections.map(\.judgment).first { $0.outcome.injection.id == step + 1 } }
+    private var status: Judgment? { lab.injections.first { $0.outcome.injection.id == step + 1 } }
 
     private mutating func runSteps() {
         guard plan.hasLaggingBystander else { return _ = lab.runSteps() }
@@ -218,7 +218,7 @@ private struct VerdictSimulation {
         let last: Height = min(order.map(\.height).max() ?? 0, real.lab.head) + 3
         pass(atMost: VerdictPlan.patience) { $0.head >= last }
         if let violation = lab.world.oracle.violation { return "\(violation)" }
-        guard let judgment = InjectionSummary.all(in: order, lab.views(of: nil)).first?.judgment else { return nil }
+        guard let judgment = Judgment.all(in: order, lab.views(of: nil).evidence).first else { return nil }
         return judgment.hasOccurred ? "the verdict is \(judgment.verdict)" : nil
     }
 }

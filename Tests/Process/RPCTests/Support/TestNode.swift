@@ -193,12 +193,13 @@ final class TestNode: NodeService, TestnetService {
         }
     }
 
-    func injections() async -> [FaultStatus] {
-        let outcomes: [FaultStatus.Outcome] = [
-            .waiting, .bystander, .applied(height: 9, round: 1), .missed("too late"),
-        ]
-        return get { contents in
-            zip(contents.armed, outcomes).map { FaultStatus($0, $1) }
+    func injections() async -> [InjectionRecord] {
+        let statuses: [InjectionRecord.Status] = [.waiting, .bystander, .applied, .missed("too late", .timing)]
+        return zip(get { $0.armed }, statuses).map { fault, status in
+            var record = InjectionRecord(node: .zero, fault: fault.fault, height: fault.height, status: status)
+            record.appliedHeight = status == .applied ? 9 : nil
+            record.appliedRound = status == .applied ? 1 : nil
+            return record
         }
     }
 }

@@ -10,14 +10,13 @@ import Misconduct
 import Primitives
 
 extension Observations.Act {
-    mutating func arm(_ order: FaultOrder, as scheduled: FaultLab.Scheduled) {
+    mutating func arm(_ scheduled: Injection, isFlexible: Bool) {
         arm(
-            order.fault.rawValue, id: scheduled.id, height: scheduled.height, round: scheduled.round,
-            actor: scheduled.actor,
-            isFlexible: order.height.isFlexible)
-        isAtAnyHeight = order.custom?.forgesHeights == true
+            scheduled.fault.rawValue, id: scheduled.id, height: scheduled.height, round: scheduled.round,
+            actor: scheduled.actor, isFlexible: isFlexible)
+        isAtAnyHeight = scheduled.custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
-        if scheduled.isAtOnce { effect = at }
+        if scheduled.fault.row.duration == .instant { effect = at }
     }
 }
 
