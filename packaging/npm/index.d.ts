@@ -136,7 +136,7 @@ export interface FaultReport {
   name: string;
   height: number;
   round: number;
-  verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "unavailable" | "proven" | "provenOtherwise";
+  verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "unavailable" | "proven" | "provenOtherwise" | "failed";
   /** The names of the nodes that misbehaved, and the blocks that they signed. */
   culprits: string[];
   blocks: Hex[];

@@ -175,6 +175,7 @@ function whyUnexpected(report, timeout) {
   if (report.unmatchedRules.length > 0) return `these rules never matched: ${report.unmatchedRules.join(", ")}`;
   if (report.noticed) return "the fault was detected, but its file expects that nobody is accused";
   if (report.verdict === "harmless") return "the edit was harmless: the block is valid";
+  if (report.verdict === "failed") return "the colluders failed, and the chain continues";
   if (report.verdict === "provenOtherwise") return "the fault was proven, but not as expected";
   return `the fault was not detected by ${report.missing.join(", ")} (timeout: ${timeout} ms)`;
 }

@@ -90,14 +90,21 @@ public struct Judgment: Sendable {
     /// Whether colluders have tried to seal an invalid block or a fork, and nothing shows that they have succeeded.
     public var isAttempt: Bool {
         guard !occurrences.isEmpty, !isHarmless, !proofs.contains(where: \.proof.isSealed) else { return false }
-        return outcome.isTooFew
+        if outcome.isTooFew { return true }
+        // Enough colluders can fail too. They know whether their invalid block was sealed, but not whether a second one was.
+        let level: FaultLevel? = outcome.injection.level
+        return !proofs.isEmpty && (level == .fork || level == .sealed && !outcome.hasOccurred)
     }
 
     /// Whether it is too late for an attempt to succeed.
     private var hasChainContinued: Bool {
         let height: Height = outcome.injection.height
         if outcome.isDiscarded { return true }
-        return evidence.heads.values.contains { $0 >= height }
+        if outcome.isTooFew { return evidence.heads.values.contains { $0 >= height } }
+        // The proof of a fork can come after its blocks. But the colluders follow one branch, so only that one can grow.
+        let honest: [Address] = outcome.informedNodes.filter { !outcome.culprits.contains($0) }
+        let heads: [Height] = (honest.isEmpty ? outcome.culprits : honest).compactMap { evidence.heads[$0] }
+        return !heads.isEmpty && heads.allSatisfy { $0 > height }
     }
 
     /// The chain has passed its height without a trace of it, and its first culprit cannot say why.

@@ -50,6 +50,34 @@ struct JudgmentTests {
         }
     }
 
+    @Test func `a fork has failed once all honest nodes are past its height without a second block`() throws {
+        var records = [record(.fork), record(.fork, at: Self.rn1), record(.fork, at: Self.cn2, .applied)]
+        records[2].blocks = [.zero]
+        var fork = FaultReport(
+            id: .zero, kind: .fork, rule: "fork", era: 0, height: 9, block: .zero, guilty: [Self.cn2])
+        fork.isSealed = true
+        let passed: [Address: Height] = [Self.cn1: 10, Self.rn1: 10]
+        #expect(try verdict(records, proofs: [proof()], heads: passed) == .failed)
+        #expect(try verdict(records, proofs: [proof(), fork], heads: passed) == .proven)
+        // The ranger may be on the second branch.
+        #expect(try verdict(records, proofs: [proof()], heads: [Self.cn1: 20, Self.rn1: 9]) == .occurred)
+    }
+
+    @Test func `the proof of a proposal does not show that its colluders have sealed the block`() throws {
+        var order = record(.overspend)
+        order.level = .sealed
+        var proof = FaultReport(
+            id: .zero, kind: .execution, rule: "balance", era: 0, height: 9, block: .zero, guilty: [Self.cn2])
+        var proposer = order
+        proposer.node = Self.cn2
+        proposer.status = .waiting
+        proposer.blocks = [.zero]
+        #expect(try verdict([order, proposer], proofs: [proof]) == .occurred)
+        #expect(try verdict([order, proposer], proofs: [proof], heads: [Self.cn1: 10]) == .failed)
+        proof.isSealed = true
+        #expect(try verdict([order, proposer], proofs: [proof]) == .proven)
+    }
+
     @Test func `a height that has passed is not armed`() throws {
         let (gone, behind) = ([record(.amnesia)], [record(.amnesia), record(.amnesia, at: Self.cn2, .waiting)])
         #expect(try verdict(gone) == .armed && verdict(gone, heads: [Self.cn1: 9]) == .missed)

@@ -3,6 +3,7 @@ import FaultCatalog
 import Incidents
 import Lab
 import LinkModel
+import Node
 import Primitives
 import Testing
 
@@ -71,6 +72,22 @@ struct InjectionScenarioTests {
         let slow = Self.then(.delay(.between("cn1", "cn2"), by: .milliseconds(100), jitter: .zero))
         let result = try run([slow, Self.overspend(.sealed, at: .height(6))], council: 6).result
         #expect(result.reasons == [] && result.convicted == ["cn1", "cn2", "cn3", "cn4"])
+    }
+
+    /// Messages that take longer than round 0 keep the second half from sealing its block.
+    @Test(arguments: [(600, InjectionVerdict.failed), (1, .proven)])
+    func `a fork by enough colluders is proven only if the chain has forked`(delay: Int, verdict: InjectionVerdict)
+        throws
+    {
+        var fork = Scenario.Step(
+            .height(4), .inject(fault: "fork", level: .fork, by: .proposer),
+            expecting: [.init(verdict == .failed ? .failed : .detected, within: .seconds(60))])
+        fork.colluders = .count(2)
+        let run = try run([Self.then(.delay(.all, by: .milliseconds(delay), jitter: .zero)), fork]).run
+        let judgment = try #require(run.injections.first)
+        #expect(judgment.verdict == verdict && run.seen.judgment(of: run.seen.acts[1])?.verdict == verdict)
+        #expect(!judgment.outcome.isTooFew && !judgment.proofs.isEmpty)
+        #expect(run.world.machines.contains { $0.node?.standstill != nil } == (verdict == .proven))
     }
 
     @Test func `faults in two rounds of one height both occur, and the explanation names each rejection`() throws {

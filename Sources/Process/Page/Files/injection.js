@@ -64,7 +64,8 @@ export const isOpenAttempt = ({ verdict, culprits, needed }) => verdict === "occ
 
 /** @param {Injection} injection */
 const failedAttempt = ({ culprits, needed }) =>
-  `The attempt failed, and the chain continues: ${list(culprits)} took part, but it needs ${plural(needed ?? 0, "colluder")}.`;
+  `The attempt failed, and the chain continues: ${list(culprits)} took part, but ` +
+  (culprits.length < (needed ?? 0) ? `it needs ${plural(needed ?? 0, "colluder")}.` : "the chain sealed only one valid block.");
 
 /**
  * Waits until the injection has occurred, and describes the result. Throws if it cannot occur, or has not in time.

@@ -60,6 +60,9 @@ afterEachPoll(async () => {
   });
 });
 
+/** A proven attempt still ends as `proven` or `failed`. @param {any} injection */
+const awaitsVerdict = (injection) => isOpenAttempt(injection) || (injection.verdict === "occurred" && injection.proofs.length > 0);
+
 /** @param {any} injection @returns {Promise<Entry>} */
 async function injectionEntry({ id, name, height, culprits, verdict, text }) {
   const key = `injection-${id}-${height}`;
@@ -90,7 +93,7 @@ afterEachPoll(async () => {
   /** @type {any[]} */
   const all = records === "[]" ? [] : ((await tryCall("testnet_injectionStatus")) ?? []);
   // A sign can follow its injection by a few seconds.
-  Object.assign(surveyed, { time: now(), records, isOpen: isChanged || all.some((one) => one.armed || isOpenAttempt(one)) });
+  Object.assign(surveyed, { time: now(), records, isOpen: isChanged || all.some((one) => one.armed || awaitsVerdict(one)) });
   // The proof of a failed attempt names only its proposer, and not why it failed.
   const unproven = all.filter(({ verdict, proofs }) => verdict === "failed" || (verdict !== "armed" && !proofs.length));
   injections = await Promise.all(unproven.slice(0, rememberedMax).map(injectionEntry));

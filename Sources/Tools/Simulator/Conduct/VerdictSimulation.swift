@@ -174,6 +174,9 @@ private struct VerdictSimulation {
         if judgment.needsRecovery != hasHalted {
             fail(hasHalted ? "a node has halted, but no recovery is due" : "a recovery is due, but no node has halted")
         }
+        if plan.level.haltsChain, judgment.verdict == .proven, !hasHalted {
+            fail("it is proven, but no node has halted")
+        }
         if judgment.isDiscarded { fail("it is called rolled back") }
     }
 
@@ -198,7 +201,7 @@ private struct VerdictSimulation {
         let isProven: Bool = proofs.contains { proof in
             plan.fault.proofs.contains { $0.fits(kind: proof.kind.name, rule: proof.rule) }
                 && own.contains { $0.status == .applied && $0.height == proof.height && proof.guilty.contains($0.node) }
-                && (plan.level != .sealed || proof.isSealed)
+                && (!plan.level.haltsChain || proof.isSealed)
         }
         if isProven, judgment.verdict != .proven {
             fail("a node has its proof, but the verdict is \(judgment.verdict)")
