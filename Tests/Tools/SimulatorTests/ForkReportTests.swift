@@ -11,9 +11,14 @@ import Testing
 /// What the readers of a diagnosis say about a partition with colluders.
 struct ForkReportTests {
     private static let sides: [[String]] = [["cn1", "rn1"], ["cn2", "rn2"]]
-    private static let fork: Scenario.Step = step(.partition(sides, colluders: ["cn3", "cn4"]), blocks: 14)
+    private static let fork: Scenario.Step = .init(
+        .afterwards(), .partition(sides, colluders: ["cn3", "cn4"]),
+        expecting: [
+            .init(.fork, within: .seconds(60)), .init(.progress(blocks: 14, by: .everyRanger), within: .seconds(60)),
+        ])
     private static let heal: Scenario.Step = .init(
-        .afterwards(), .heal, expecting: [.init(.fork, within: .seconds(30))])
+        .afterwards(), .heal,
+        expecting: [.init(.flagged(.init(kinds: ["FORK", "PAIR"], guilty: .together(2))), within: .seconds(60))])
 
     private static func step(_ disruption: Disruption, blocks: UInt64, by nodes: Lab.Expectation.Scope = .everyRanger)
         -> Scenario.Step
@@ -70,7 +75,8 @@ struct ForkReportTests {
             lab.explanation(of: height).discarded.flatMap(\.rounds).flatMap { $0.blocks + $0.sealed.map(\.block) }
         }
         for height in height...height + 2 {
-            #expect(!discarded(at: height).contains(lab.world.hash(at: height, of: 0)))
+            let block: Hash32 = try #require(lab.world.machines[lab.index(of: "rn1")].disk.blocks.hash(at: height))
+            #expect(!discarded(at: height).contains(block))
             #expect(lab.explanation(of: height).ending == .sealed)
         }
         let explanation: HeightExplanation = lab.explanation(of: height)
