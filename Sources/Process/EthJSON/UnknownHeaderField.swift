@@ -16,6 +16,8 @@ extension EthereumHeader {
     private static let blockKeys: Set<String> = Set(knownFields.map { $0.lowercased() }).union([
         "hash", "size", "totaldifficulty", "transactions", "uncles", "withdrawals", "author", "sealfields",
         "prevrandao",
+        // Firetower's own.
+        "overrides", "runend", "l1blocknumber",
     ])
 
     /// A field of a block in JSON that may belong to the header of a later hardfork. Nil if the known fields give the

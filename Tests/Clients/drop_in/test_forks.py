@@ -327,6 +327,8 @@ class Providers(WithForks):
 
     def test_a_field_that_the_hash_does_not_cover_is_no_hardfork(self):
         self.assertEqual(self.fork(header={"tideRoot": word(7)})("anvil_nodeInfo")["hardFork"], "Osaka")
+        # The known fields do not give the hash of a block in a run either.
+        self.assertEqual(self.fork(header={"runEnd": hex(PIN), "gasUsed": "0x1"})("anvil_nodeInfo")["hardFork"], "Osaka")
 
     def test_the_schedule_of_a_public_chain_ends_with_its_last_osaka_block(self):
         amsterdam, sepolia = 1_791_294_816, {"methods": BASIC, "eth_chainId": hex(11_155_111), "web3_clientVersion": "Geth"}

@@ -21,7 +21,10 @@ struct UnknownRulesTests {
     private func audit(_ nodes: [NearbyNode], of network: EthereumNetwork? = nil) async throws -> FollowEnd {
         let folder: TemporaryFolder = try .init()
         defer { withExtendedLifetime(folder) {} }
-        return try await follow(.ethereum(network ?? chain.ethereum), nodes, in: folder, until: 5, .none)
+        // Without patience, an audit leaves the second node before it has asked for a block.
+        let patience: Duration = nodes.count > 1 ? .seconds(60) : .zero
+        return try await follow(
+            .ethereum(network ?? chain.ethereum), nodes, in: folder, until: 5, .none, patience: patience)
     }
 
     private func scheduling(at time: UInt64) -> EthereumNetwork {
