@@ -56,7 +56,7 @@ let basics: [Target] = [
 
 // What a block is, what running it leads to, and whether it is valid.
 let blocks: [Target] = [
-    // The Ethereum virtual machine, up to Osaka. It reads a state and returns the changes, with hooks for tracers.
+    // The Ethereum virtual machine, up to Amsterdam. It reads a state and returns the changes, with hooks for tracers.
     pure("EVM", uses: ["Primitives", "Crypto", "Curves"]),
     // The data types: block, transaction, receipt, council, vote, certificate, genesis.
     pure("Chain", uses: ["Primitives", "Crypto", "Trie"]),
@@ -64,7 +64,7 @@ let blocks: [Target] = [
     pure("Blobs", uses: ["Primitives", "Crypto", "KZG", "Chain"]),
     // `validate`, and `build` and `execute`, which share its code. `ChainSpec` defines a chain.
     pure("Validation", uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain"]),
-    // Ethereum's block rules from Homestead to Osaka, for conformance suites and imported chains.
+    // Ethereum's block rules from Homestead to Amsterdam, for conformance suites and imported chains.
     pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Blobs", "Validation"]),
     // How the state that an invalid block has signed differs from the correct one.
     pure("Forgery", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation"]),

@@ -34,7 +34,7 @@ public enum GasSchedule {
 }
 
 extension Transaction.Content {
-    private var dataTokens: Gas {
+    package var dataTokens: Gas {
         let zeros: Int = data.zeroCount
         return Gas(zeros) + Gas(data.count - zeros) * GasSchedule.tokensPerNonZeroByte
     }
@@ -60,8 +60,12 @@ extension Transaction.Content {
 
 extension Transaction {
     /// What the transaction costs before its first opcode. It counts the data anew at each call.
-    public var intrinsicGas: Gas { content.intrinsicGas + (klaytn?.fields.furtherGas ?? 0) }
+    public var intrinsicGas: Gas { content.intrinsicGas + klaytnGas }
+
+    /// What a Klaytn type adds to the intrinsic gas, and to the floor.
+    package var klaytnGas: Gas { klaytn?.fields.furtherGas ?? 0 }
+    package var klaytnFloorGas: Gas { klaytn?.fields.furtherFloorGas ?? 0 }
 
     /// The least that the transaction is charged, by its data alone (EIP-7623). The gas limit must cover it too.
-    public var floorGas: Gas { content.floorGas + (klaytn?.fields.furtherFloorGas ?? 0) }
+    public var floorGas: Gas { content.floorGas + klaytnFloorGas }
 }

@@ -27,13 +27,16 @@ extension Journal {
 
     /// Makes the calls that precede the transactions: EIP-4788 and, from Prague on, EIP-2935. That they fail is no
     /// fault.
+    ///
+    /// - Parameter record: Takes what each call has read and written.
     public mutating func open(
-        _ block: BlockEnvironment, parentHash: Hash32, beaconRoot: Hash32, on machine: Machine
+        _ block: BlockEnvironment, parentHash: Hash32, beaconRoot: Hash32, on machine: Machine,
+        recording record: (TransactionEffects) -> Void = { _ in }
     ) throws(State.Failure) {
         guard block.fork >= .cancun else { return }
-        _ = try callFromSystem(SystemCalls.beaconRoots, beaconRoot.bytes, in: block, on: machine)
+        _ = try callFromSystem(SystemCalls.beaconRoots, beaconRoot.bytes, in: block, on: machine, recording: record)
         guard block.fork >= .prague else { return }
-        _ = try callFromSystem(SystemCalls.blockHashes, parentHash.bytes, in: block, on: machine)
+        _ = try callFromSystem(SystemCalls.blockHashes, parentHash.bytes, in: block, on: machine, recording: record)
     }
 
     /// Pays rewards before the merge and withdrawals after it (EIP-4895), and collects what the block asks of the
@@ -44,20 +47,24 @@ extension Journal {
     ///   - receipts: One for each transaction of the block.
     ///   - rules: They name the deposit contract (EIP-6110) and the contracts that are called.
     ///   - rewards: What the block makes; by default what miners got.
+    ///   - record: Takes what each step has read and written.
     /// - Returns: The hash of the requests; nil before Prague.
     /// - Throws: `.invalid` where a deposit is none (EIP-6110), or a call fails that must not (EIP-7002, EIP-7251).
     public mutating func close(
         _ block: EthereumBlock, in environment: BlockEnvironment, after receipts: [Receipt],
-        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine
+        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine,
+        recording record: (TransactionEffects) -> Void = { _ in }
     ) throws(EthereumFailure<State.Failure>) -> Hash32? {
-        let requests = try finish(block, in: environment, after: receipts, under: rules, rewards: rewards, on: machine)
+        let requests = try finish(
+            block, in: environment, after: receipts, under: rules, rewards: rewards, on: machine, recording: record)
         return environment.fork >= .prague ? executionRequestsHash(of: requests) : nil
     }
 
     /// The same, which tells the requests themselves: of each kind that has any its number and its data.
     public mutating func finish(
         _ block: EthereumBlock, in environment: BlockEnvironment, after receipts: [Receipt],
-        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine
+        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine,
+        recording record: (TransactionEffects) -> Void = { _ in }
     ) throws(EthereumFailure<State.Failure>) -> [Bytes] {
         do throws(State.Failure) {
             for reward in rewards ?? BlockReward.mined(by: block, environment.fork) {
@@ -67,7 +74,7 @@ extension Journal {
         } catch {
             throw .unreadable(error)
         }
-        _ = closeTransaction()
+        record(closeTransaction())
         let calls = rules.systemCalls
         guard environment.fork >= .prague, calls.collectsRequests else { return [] }
         var requests: [Bytes] = []
@@ -80,19 +87,19 @@ extension Journal {
         } catch {
             throw .invalid(error)
         }
-        collect(ExecutionRequests.withdrawalType, try callForRequests(calls.withdrawals, environment, machine))
-        collect(
-            ExecutionRequests.consolidationType, try callForRequests(calls.consolidations, environment, machine))
+        for (type, contract) in calls.requestContracts(at: environment.fork) {
+            collect(type, try callForRequests(contract, environment, machine, recording: record))
+        }
         return requests
     }
 
-    /// A call that must succeed, or the block is invalid (EIP-7002, EIP-7251).
+    /// A call that must succeed, or the block is invalid (EIP-7002, EIP-7251, EIP-8282).
     private mutating func callForRequests(
-        _ target: Address, _ block: BlockEnvironment, _ machine: Machine
+        _ target: Address, _ block: BlockEnvironment, _ machine: Machine, recording record: (TransactionEffects) -> Void
     ) throws(EthereumFailure<State.Failure>) -> Bytes {
         let outcome: SystemCallOutcome
         do throws(State.Failure) {
-            outcome = try callFromSystem(target, [], in: block, on: machine)
+            outcome = try callFromSystem(target, [], in: block, on: machine, recording: record)
         } catch {
             throw .unreadable(error)
         }

@@ -16,6 +16,8 @@ public struct EthereumBlockResult: Sendable {
     let blobGasUsed: Gas
     /// Nil before Prague (EIP-7685).
     let requestsHash: Hash32?
+    /// Nil before Amsterdam (EIP-7928).
+    public internal(set) var accessList: BlockAccessList?
 
     /// Compares it with what the header says came of the block.
     ///
@@ -29,6 +31,8 @@ public struct EthereumBlockResult: Sendable {
             .logsBloom, header.logsBloom == bloom, expected: bloom.bytes.hex, found: header.logsBloom.bytes.hex)
         if let requestsHash { try require(.requestsHash, header.requestsHash ?? .zero, is: requestsHash) }
         try require(.stateRoot, header.stateRoot, is: settlement.stateRoot)
+        guard let accessList else { return }
+        try require(.blockAccessListHash, header.blockAccessListHash ?? .zero, is: accessList.ethereumHash)
     }
 }
 
@@ -150,6 +154,7 @@ extension BlockEnvironment {
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: header.baseFee,
             prevRandao: phase.fork < .paris ? header.difficulty.hash : header.prevRandao,
             blobBaseFee: EthereumChain.blobBaseFee(excessBlobGas: header.excessBlobGas ?? 0, under: phase.blobs))
+        slotNumber = header.slotNumber ?? 0
         guard let permissioned = rules.permissioned?[header] else { return }
         // Besu's larger contracts leave the initcode limit as it is; GoQuorum has none.
         if let longest = permissioned.codeBytesMax {
@@ -172,7 +177,9 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
     private let environment: BlockEnvironment
     private let machine: Machine
     private var journal: Journal<Ledger>
-    private var gasUsed: Gas = 0
+    private var gas: BlockGas = BlockGas()
+    /// Nil before Amsterdam.
+    private var accesses: AccessRecorder?
     private var blobGasUsed: Gas = 0
     private var receipts: [Receipt] = []
     private var senders: [Address] = []
@@ -187,24 +194,35 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         self.rules = rules
         permissioned = rules.permissioned?[header]
         var policy = TransactionPolicy.ethereum(phase.fork)
-        if let gasMax = permissioned?.transactionGasMax { policy.gasMax = gasMax }
+        if let gasMax = permissioned?.transactionGasMax {
+            if phase.fork < .amsterdam { policy.gasMax = gasMax } else { policy.executionGasMax = gasMax }
+        }
         self.policy = policy
         exemptions = permissioned?.allowsSendersWithCode == true ? [.senderNotEOA] : []
         var proposed = header
         if let proposer { proposed.beneficiary = proposer }
         environment = BlockEnvironment(proposed, under: rules)
         journal = Journal(ledger, fork: phase.fork)
+        if phase.fork >= .amsterdam { accesses = AccessRecorder() }
+    }
+
+    /// Enters `steps` in the access list, under one index.
+    private mutating func note(_ steps: [TransactionEffects], at index: Int) {
+        for step in steps { accesses?.add(step) }
+        accesses?.note(at: BlockAccessIndex(index)) { journal.addedCode($0) }
     }
 
     mutating func begin() throws(EthereumFailure<Ledger.Failure>) {
         guard rules.systemCalls.recordsHistory else { return }
+        var steps: [TransactionEffects] = []
         do throws(Ledger.Failure) {
             try journal.open(
                 environment, parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero,
-                on: machine)
+                on: machine, recording: { steps.append($0) })
         } catch {
             throw .unreadable(error)
         }
+        note(steps, at: 0)
     }
 
     mutating func run(
@@ -214,7 +232,8 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
             return try runPrivately(transaction, from: known, under: permissioned, at: index)
         }
         let context = TransactionContext(
-            in: environment, policy: policy, gasLeft: header.gasLimit - gasUsed,
+            in: environment, policy: policy, gasLeft: gas.executionLeft(of: header.gasLimit),
+            stateGasLeft: gas.stateLeft(of: header.gasLimit),
             blobGasLeft: phase.blobs.max * GasSchedule.blob - blobGasUsed, index: index, exemptions: exemptions)
         let sender: Address
         let outcome: TransactionOutcome
@@ -223,7 +242,8 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         } catch {
             throw EthereumFailure(error, at: index)
         }
-        gasUsed += outcome.gasUsed
+        gas.add(outcome)
+        note([outcome.effects], at: index + 1)
         blobGasUsed += outcome.blobGasUsed
         let logs = outcome.effects.logs.map { Log(address: $0.address, topics: $0.topics, data: $0.data) }
         try keep(transaction, from: sender, succeeded: outcome.succeeded, logs)
@@ -253,7 +273,7 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
                     transactionIndex: index))
         }
         let price = rules.chargesPrivateTransactions ? transaction.maxFeePerGas : 0
-        let fee = price.saturatingTimes(transaction.intrinsicGas(at: phase.fork))
+        let fee = price.saturatingTimes(transaction.intrinsicGas(at: phase.fork, from: sender))
         guard fee <= account.balance else {
             throw .invalid(
                 EthereumFault(
@@ -268,7 +288,7 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         } catch {
             throw .unreadable(error)
         }
-        _ = journal.closeTransaction()
+        note([journal.closeTransaction()], at: index + 1)
         try keep(transaction, from: sender, succeeded: true, [])
     }
 
@@ -278,7 +298,7 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         senders.append(sender)
         receipts.append(
             Receipt(
-                kind: transaction.kind, succeeded: succeeded, cumulativeGasUsed: gasUsed, logs: logs,
+                kind: transaction.kind, succeeded: succeeded, cumulativeGasUsed: gas.paid, logs: logs,
                 stateRoot: try intermediateRoot()))
     }
 
@@ -297,15 +317,25 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
     }
 
     mutating func finish(_ block: EthereumBlock) throws(EthereumFailure<Ledger.Failure>) -> EthereumBlockResult {
+        var steps: [TransactionEffects] = []
         let requestsHash = try journal.close(
             block, in: environment, after: receipts, under: rules,
-            rewards: permissioned.flatMap { BlockReward.agreed($0, to: payee) }, on: machine)
+            rewards: permissioned.flatMap { BlockReward.agreed($0, to: payee) }, on: machine,
+            recording: { steps.append($0) })
+        note(steps, at: receipts.count + 1)
+        let accessList: BlockAccessList? = accesses?.list
+        let itemsMax: Gas = header.gasLimit / BlockAccessList.gasPerItem
+        if let count = accessList?.itemCount, count > itemsMax {
+            throw .invalid(
+                EthereumFault(
+                    .blockAccessListSize, expected: "at most \(itemsMax) accounts and slots", found: "\(count)"))
+        }
         // A client that collects no requests may leave their hash out of the header.
         let hasRequests = rules.systemCalls.collectsRequests || header.requestsHash != nil
         let (changes, settlement) = try settled()
         return EthereumBlockResult(
-            changes: changes, settlement: settlement, receipts: receipts, senders: senders, gasUsed: gasUsed,
-            blobGasUsed: blobGasUsed, requestsHash: hasRequests ? requestsHash : nil)
+            changes: changes, settlement: settlement, receipts: receipts, senders: senders, gasUsed: gas.used,
+            blobGasUsed: blobGasUsed, requestsHash: hasRequests ? requestsHash : nil, accessList: accessList)
     }
 
     /// Who receives fees and reward.

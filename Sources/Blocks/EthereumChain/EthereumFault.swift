@@ -11,12 +11,14 @@ public enum EthereumRule: String, CaseIterable, Hashable, Sendable {
     case blockSize, transactionsRoot, withdrawalsRoot
     /// A transaction that cannot run where it stands.
     case transaction
-    /// A call that the block itself makes failed, or there is no contract to call (EIP-7002, EIP-7251).
+    /// A call that the block itself makes failed, or there is no contract to call (EIP-7002, EIP-7251, EIP-8282).
     case systemCall
     /// The deposit contract left a log that is no deposit (EIP-6110).
     case depositLog
+    /// The block accesses more accounts and slots than its gas limit allows (EIP-7928).
+    case blockAccessListSize
     // What the header says came of it.
-    case stateRoot, receiptsRoot, logsBloom, requestsHash
+    case stateRoot, receiptsRoot, logsBloom, requestsHash, blockAccessListHash
 }
 
 /// The rule that a block breaks, with both values.

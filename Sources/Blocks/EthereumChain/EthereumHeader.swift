@@ -36,6 +36,10 @@ public struct EthereumHeader: Hashable, Sendable {
     public var parentBeaconBlockRoot: Hash32?
     /// From Prague on (EIP-7685).
     public var requestsHash: Hash32?
+    /// From Amsterdam on (EIP-7928).
+    public var blockAccessListHash: Hash32?
+    /// From Amsterdam on (EIP-7843).
+    public var slotNumber: UInt64?
     /// Nil if clients see the fields as they are. It is not encoded.
     package var presentation: HeaderPresentation?
 
@@ -139,6 +143,10 @@ extension EthereumHeader: RLPEncodable, RLPDecodable {
         list.append(parentBeaconBlockRoot)
         guard let requestsHash else { return }
         list.append(requestsHash)
+        guard let blockAccessListHash else { return }
+        list.append(blockAccessListHash)
+        guard let slotNumber else { return }
+        list.append(slotNumber)
     }
 
     /// Takes any values in the fields, also those that no valid block has: the rules name them.
@@ -165,6 +173,8 @@ extension EthereumHeader: RLPEncodable, RLPDecodable {
         if !list.isAtEnd { excessBlobGas = try list.uint64() }
         if !list.isAtEnd { parentBeaconBlockRoot = try list.hash() }
         if !list.isAtEnd { requestsHash = try list.hash() }
+        if !list.isAtEnd { blockAccessListHash = try list.hash() }
+        if !list.isAtEnd { slotNumber = try list.uint64() }
         try list.finish()
     }
 }

@@ -97,7 +97,8 @@ public struct EthereumRules: Hashable, Sendable {
     /// The same rules with `fork` active in every block.
     public func running(_ fork: Fork) -> EthereumRules {
         var rules = self
-        let blobs: BlobSchedule = fork < .cancun ? .none : fork == .cancun ? .cancun : .prague
+        let blobs: BlobSchedule =
+            fork < .cancun ? .none : fork == .cancun ? .cancun : fork < .amsterdam ? .prague : .secondBlobFork
         rules.earlyForks = [EarlyFork(activation: 0, fork: min(fork, .paris))]
         rules.phases = [Phase(activation: fork < .shanghai ? .max : 0, fork: max(fork, .shanghai), blobs: blobs)]
         return rules

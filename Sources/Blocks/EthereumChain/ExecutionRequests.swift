@@ -7,6 +7,8 @@ package enum ExecutionRequests {
     static let depositType: UInt8 = 0
     static let withdrawalType: UInt8 = 1
     static let consolidationType: UInt8 = 2
+    static let builderDepositType: UInt8 = 3
+    static let builderExitType: UInt8 = 4
 
     /// What the header names: the SHA-256 of the SHA-256 of each kind that has data, type first.
     static func hash(of requests: [Bytes]) -> Hash32 {

@@ -119,6 +119,8 @@ private func checkForkFields(_ header: EthereumHeader, _ phase: EthereumRules.Ph
     try require("excessBlobGas", header.excessBlobGas != nil, true)
     try require("parentBeaconBlockRoot", header.parentBeaconBlockRoot != nil, true)
     try require("requestsHash", header.requestsHash != nil, phase.fork >= .prague)
+    try require("blockAccessListHash", header.blockAccessListHash != nil, phase.fork >= .amsterdam)
+    try require("slotNumber", header.slotNumber != nil, phase.fork >= .amsterdam)
 }
 
 /// The base fee of the child of `parent`, in wei per gas (EIP-1559). It stops at 2²⁵⁶ − 1.

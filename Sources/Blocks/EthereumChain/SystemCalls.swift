@@ -1,5 +1,6 @@
 import EVM
 public import Primitives
+import Validation
 
 /// The calls that every block makes by itself, before and after its transactions.
 public enum SystemCalls {
@@ -20,6 +21,11 @@ public enum SystemCalls {
     /// Collects requests to merge validators (EIP-7251).
     public static let consolidations = Address(
         word0: 0x0000_bbdd_c7ce_4886, word1: 0x42fb_579f_8b00_f3a5, word2: 0x9000_7251)
+    /// Collect the deposits and the exits of builders (EIP-8282).
+    public static let builderDeposits: Address = Address(
+        word0: 0x0000_bff4_6984_e372, word1: 0x5691_fa54_0a8c_7589, word2: 0x300d_8282)
+    public static let builderExits: Address = Address(
+        word0: 0x0000_64d6_7850_5ad4, word1: 0x8f8c_cb09_3bc6_5613, word2: 0x800e_8282)
 }
 
 /// Which of those calls a chain makes, once its fork has them.
@@ -32,6 +38,18 @@ public struct SystemCallRules: Hashable, Sendable {
     public var consolidations = SystemCalls.consolidations
 
     public init() {}
+
+    /// The contracts that are asked for requests at the end of a block, by ascending type.
+    func requestContracts(at fork: Fork) -> [(type: UInt8, address: Address)] {
+        let prague: [(type: UInt8, address: Address)] = [
+            (ExecutionRequests.withdrawalType, withdrawals), (ExecutionRequests.consolidationType, consolidations),
+        ]
+        guard fork >= .amsterdam else { return prague }
+        return prague + [
+            (ExecutionRequests.builderDepositType, SystemCalls.builderDeposits),
+            (ExecutionRequests.builderExitType, SystemCalls.builderExits),
+        ]
+    }
 }
 
 /// How a system call ended.
@@ -45,13 +63,19 @@ enum SystemCallOutcome {
 extension Journal {
     /// Calls the contract at `target` on behalf of the block, as a transaction of its own.
     mutating func callFromSystem(
-        _ target: Address, _ input: Bytes, in block: BlockEnvironment, on machine: Machine
+        _ target: Address, _ input: Bytes, in block: BlockEnvironment, on machine: Machine,
+        recording record: (TransactionEffects) -> Void = { _ in }
     ) throws(State.Failure) -> SystemCallOutcome {
-        guard let account = try peek(target), account.hasCode else { return .absent }
-        let message = CallMessage(caller: SystemCalls.caller, target: .call(target), input: input, gas: SystemCalls.gas)
+        // A missing contract is in the access list too.
+        guard try account(target)?.hasCode == true else {
+            record(closeTransaction())
+            return .absent
+        }
+        var message = CallMessage(caller: SystemCalls.caller, target: .call(target), input: input, gas: SystemCalls.gas)
+        prepare(systemCall: &message, in: block)
         let environment = Environment(block: block, origin: SystemCalls.caller, gasPrice: block.baseFeePerGas)
         let outcome = try run(message, in: environment, on: machine)
-        _ = closeTransaction()
+        record(closeTransaction())
         return outcome.succeeded ? .returned(machine.output) : .failed
     }
 }

@@ -1,6 +1,38 @@
-import Chain
-import EVM
-import Primitives
+package import Chain
+package import EVM
+package import Primitives
+
+/// Collects a block's access list from what its steps did, for our own chains and for Ethereum's (EIP-7928).
+package struct AccessRecorder {
+    private var accesses: [BlockAccess] = []
+    /// What the steps since the last note did.
+    private var steps: [TransactionEffects] = []
+
+    package init() {}
+
+    mutating func reserve(entries count: Int) { accesses.reserveCapacity(count) }
+
+    package mutating func add(_ step: TransactionEffects) { steps.append(step) }
+
+    /// Enters the steps since the last note under `index`.
+    ///
+    /// - Parameter code: The code of a hash that one of these steps has given to an account.
+    package mutating func note(at index: BlockAccessIndex, code: (Hash32) -> Bytes?) {
+        let merged = MergedEffects(steps)
+        steps.removeAll(keepingCapacity: true)
+        for change in merged.accounts { appendAccesses(of: change, at: index, to: &accesses) { code($0) ?? [] } }
+        for change in merged.storage { accesses.append(BlockAccess(change, at: index)) }
+    }
+
+    /// What has been noted.
+    package var list: BlockAccessList {
+        do throws(BlockAccessListError) {
+            return try BlockAccessList(accesses)
+        } catch {
+            preconditionFailure("a field is written at most once an index: \(error)")
+        }
+    }
+}
 
 /// What several steps did one after the other, as if they had been one: an access list has one entry a field and index.
 struct MergedEffects {

@@ -18,7 +18,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     var gasCapacity: Gas
     /// How many empty blocks are derived from this one.
     var runLength: UInt64 = 0
-    public private(set) var gasUsed: Gas = 0
+    private var gas: BlockGas = BlockGas()
     public private(set) var blobGasUsed: Gas = 0
     public private(set) var receipts: [Receipt] = []
     /// Peb that transactions have taken out of the world: penalties, blob fees, and what contracts destroyed with themselves.
@@ -26,9 +26,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     /// made more.
     public private(set) var destroyed: UInt256 = 0
     private var senders: [Address] = []
-    private var accesses: [BlockAccess] = []
-    /// What the steps since the last one in `accesses` did.
-    private var steps: [TransactionEffects] = []
+    private var accesses: AccessRecorder = AccessRecorder()
 
     /// - Parameter blobGasLimit: EIP-4844; zero where there are no blobs.
     public init(
@@ -47,8 +45,10 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     mutating func reserve(transactions count: Int) {
         receipts.reserveCapacity(count)
         senders.reserveCapacity(count)
-        accesses.reserveCapacity(5 * count)
+        accesses.reserve(entries: 5 * count)
     }
+
+    public var gasUsed: Gas { gas.used }
 
     /// Gas that is left for transactions.
     public var gasLeft: Gas { gasCapacity > gasUsed ? gasCapacity - gasUsed : 0 }
@@ -90,7 +90,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
             block: block, origin: message.caller, gasPrice: block.baseFeePerGas, natives: natives)
         let outcome = try journal.run(message, in: environment, on: machine)
         let effects = journal.closeTransaction()
-        steps.append(effects)
+        accesses.add(effects)
         return SystemCallResult(status: outcome.status, output: machine.output, logs: effects.logs)
     }
 
@@ -113,19 +113,19 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         _ transaction: Transaction, from sender: Address, exempting exemptions: Set<BlockRule> = []
     ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
         let context = TransactionContext(
-            in: block, policy: policy, natives: natives, gasLeft: gasLeft,
+            in: block, policy: policy, natives: natives, gasLeft: gas.executionLeft(of: gasCapacity),
+            stateGasLeft: gas.stateLeft(of: gasCapacity),
             blobGasLeft: blobGasLimit > blobGasUsed ? blobGasLimit - blobGasUsed : 0, index: receipts.count,
             exemptions: exemptions)
         let outcome = try runTransaction(transaction, from: sender, in: context, journal: &journal, machine: machine)
-        steps.append(outcome.effects)
+        accesses.add(outcome.effects)
         if policy.economy != nil { destroyed = destroyed &+ outcome.effects.loss(mayGain: policy.takesClaims) }
-        // The sum overflows only where somebody is exempt from gas limits.
-        gasUsed = gasUsed.addingSaturating(outcome.gasUsed)
+        gas.add(outcome)
         blobGasUsed = blobGasUsed.addingSaturating(outcome.blobGasUsed)
         senders.append(sender)
         receipts.append(
             Receipt(
-                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: gasUsed,
+                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: gas.paid,
                 logs: outcome.effects.logs.map { Log(address: $0.address, topics: $0.topics, data: $0.data) }))
         return outcome
     }
@@ -138,7 +138,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     ) throws(State.Failure) -> TransactionEffects {
         try change(&journal)
         let effects = journal.closeTransaction()
-        steps.append(effects)
+        accesses.add(effects)
         return effects
     }
 
@@ -159,22 +159,14 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
 
     /// What was done up to now; of the access list, what was noted.
     package func effects() -> BlockEffects {
-        guard let accessList = try? BlockAccessList(accesses) else {
-            preconditionFailure("a field is written at most once an index")
-        }
-        return BlockEffects(
+        BlockEffects(
             gasUsed: gasUsed, blobGasUsed: blobGasUsed, receipts: receipts, senders: senders,
-            changes: journal.changes(), accessList: accessList, remarks: journal.remarks)
+            changes: journal.changes(), accessList: accesses.list, remarks: journal.remarks)
     }
 
     /// Notes in the access list what was done since the last note.
     package mutating func note(at index: BlockAccessIndex) {
-        let merged = MergedEffects(steps)
-        steps.removeAll(keepingCapacity: true)
-        for change in merged.accounts {
-            appendAccesses(of: change, at: index, to: &accesses) { journal.addedCode($0) ?? [] }
-        }
-        for change in merged.storage { accesses.append(BlockAccess(change, at: index)) }
+        accesses.note(at: index) { journal.addedCode($0) }
     }
 }
 
@@ -199,11 +191,4 @@ public struct BlockEffects: Sendable {
     public let changes: StateChanges
     public let accessList: BlockAccessList
     public let remarks: [ContractRemark]
-}
-
-extension Gas {
-    fileprivate func addingSaturating(_ other: Gas) -> Gas {
-        let (sum, overflow) = addingReportingOverflow(other)
-        return overflow ? .max : sum
-    }
 }

@@ -8,6 +8,8 @@ public struct TransactionContext: Sendable {
     public var natives: NativeContracts
     /// Gas that the transactions before have not used.
     public var gasLeft: Gas
+    /// The same for new state, which has a limit of its own from Amsterdam on (EIP-8037).
+    public var stateGasLeft: Gas
     /// Blob gas that they have not used (EIP-4844).
     public var blobGasLeft: Gas
     /// The transaction's position in the block, which a fault names.
@@ -27,13 +29,15 @@ public struct TransactionContext: Sendable {
 
     public init(
         in block: BlockEnvironment, policy: TransactionPolicy, natives: NativeContracts = .none, gasLeft: Gas,
-        blobGasLeft: Gas = 0, index: Int = 0, precompileMoves: PrecompileMoves = .none, logsTransfers: Bool = false,
+        stateGasLeft: Gas = .max, blobGasLeft: Gas = 0, index: Int = 0, precompileMoves: PrecompileMoves = .none,
+        logsTransfers: Bool = false,
         exemptions: Set<BlockRule> = []
     ) {
         self.block = block
         self.policy = policy
         self.natives = natives
         self.gasLeft = gasLeft
+        self.stateGasLeft = stateGasLeft
         self.blobGasLeft = blobGasLeft
         self.index = index
         self.precompileMoves = precompileMoves
@@ -49,6 +53,9 @@ public struct TransactionOutcome: Sendable {
     public let gasUsed: Gas
     /// The same before anything was given back: a lower limit than this cannot do.
     public let peakGasUsed: Gas
+    /// What counts against the block's gas limit (`BlockGas`). Before Amsterdam these are `gasUsed` and zero.
+    public let executionGasUsed: Gas
+    public let stateGasUsed: Gas
     public let blobGasUsed: Gas
     /// The contract that a successful creation made.
     public let created: Address?

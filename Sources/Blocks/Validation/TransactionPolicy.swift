@@ -6,6 +6,8 @@ public import Primitives
 public struct TransactionPolicy: Hashable, Sendable {
     /// The most gas that one transaction may ask for (EIP-7825); nil where only the block's limit bounds it.
     public var gasMax: Gas?
+    /// From Amsterdam on, how much of that it may spend on anything but new state (EIP-8037); nil for all of it.
+    public var executionGasMax: Gas?
     /// The most blobs of one transaction (EIP-4844, EIP-7594); zero where blob transactions are refused.
     public var blobsMax: Int
     /// The longest envelope, where that is less than `Transaction.envelopeBytesMax`.
@@ -55,7 +57,13 @@ public struct TransactionPolicy: Hashable, Sendable {
 
     /// What Ethereum takes at `fork`: for other people's tests.
     public static func ethereum(_ fork: Fork) -> TransactionPolicy {
-        switch fork {
+        if fork >= .amsterdam {
+            var policy: TransactionPolicy = ethereum(.osaka)
+            policy.executionGasMax = policy.gasMax
+            policy.gasMax = Gas(UInt32.max)
+            return policy
+        }
+        return switch fork {
         case ..<Fork.cancun: TransactionPolicy(gasMax: nil, blobsMax: 0)
         // EIP-4844 has six blobs a block, EIP-7691 nine; neither limits a transaction further.
         case .cancun: TransactionPolicy(gasMax: nil, blobsMax: 6)
@@ -109,21 +117,6 @@ extension ChainRules {
 }
 
 extension Transaction {
-    /// What the transaction is charged at least by its data (EIP-7623, from Prague on).
-    func floorGas(at fork: Fork) -> Gas { fork >= .prague ? floorGas : 0 }
-
-    /// What the transaction costs before its first opcode, by the rules of `fork`.
-    public func intrinsicGas(at fork: Fork) -> Gas {
-        var gas = intrinsicGas
-        if fork < .istanbul {
-            // EIP-2028: a byte that is not zero cost 68 instead of 16.
-            for byte in data where byte != 0 { gas += 68 - 16 }
-        }
-        // EIP-3860
-        if fork < .shanghai, isCreation { gas -= Gas((data.count + 31) / 32) * GasSchedule.initCodeWord }
-        return gas
-    }
-
     /// Whether it has more than a few fixed fields: only then it is worth encoding to see how long it is.
     var isLong: Bool { data.count > 1 << 10 || !accessList.isEmpty || !authorizations.isEmpty }
 }

@@ -63,21 +63,27 @@ public struct TransactionRules: Sendable {
     ) throws(BlockFault) -> Address {
         do throws(TransactionError) {
             try check(transaction)
-            if policy.takesClaims, let claimed = transaction.claimedSender { return claimed }
-            if policy.takesKlaytnClaims, let klaytn = transaction.klaytn, klaytn.fields.hasClaim {
-                _ = try klaytn.signersBesidesClaims()
-                return klaytn.fields.from
-            }
-            // EIP-2: s in the lower half, so that nobody but the sender can give the transaction another hash.
-            guard let known, transaction.klaytn == nil else { return try transaction.recoverSender() }
-            guard transaction.signature.isLowS else { throw .highS }
-            return known
+            let sender: Address = try signer(of: transaction, known: known)
+            if block.fork >= .amsterdam { try checkIntrinsicGas(of: transaction, from: sender) }
+            return sender
         } catch {
             throw BlockFault(error, of: transaction, at: index, under: policy)
         }
     }
 
-    /// Checks everything but the signature.
+    private func signer(of transaction: Transaction, known: Address?) throws(TransactionError) -> Address {
+        if policy.takesClaims, let claimed = transaction.claimedSender { return claimed }
+        if policy.takesKlaytnClaims, let klaytn = transaction.klaytn, klaytn.fields.hasClaim {
+            _ = try klaytn.signersBesidesClaims()
+            return klaytn.fields.from
+        }
+        // EIP-2: s in the lower half, so that nobody but the sender can give the transaction another hash.
+        guard let known, transaction.klaytn == nil else { return try transaction.recoverSender() }
+        guard transaction.signature.isLowS else { throw .highS }
+        return known
+    }
+
+    /// Checks everything but the signature, and the part of Amsterdam's intrinsic gas that depends on the sender.
     ///
     /// - Throws: A case of `TransactionError`'s third group.
     public func check(_ transaction: Transaction) throws(TransactionError) {
@@ -123,9 +129,14 @@ public struct TransactionRules: Sendable {
         if transaction.isCreation, block.fork >= .shanghai, bytes > bytesMax {
             throw .initCodeTooLarge(limit: bytesMax, found: bytes)
         }
-        let intrinsicGas = transaction.intrinsicGas(at: block.fork)
+        try checkIntrinsicGas(of: transaction, from: nil)
+    }
+
+    private func checkIntrinsicGas(of transaction: Transaction, from sender: Address?) throws(TransactionError) {
+        let gasLimit: Gas = min(transaction.gasLimit, policy.executionGasMax ?? .max)
+        let intrinsicGas = transaction.intrinsicGas(at: block.fork, from: sender)
         guard gasLimit >= intrinsicGas else { throw .intrinsicGas(required: intrinsicGas, limit: gasLimit) }
-        let floorGas = transaction.floorGas(at: block.fork)
+        let floorGas = transaction.floorGas(at: block.fork, from: sender)
         guard gasLimit >= floorGas else { throw .floorGas(required: floorGas, limit: gasLimit) }
     }
 

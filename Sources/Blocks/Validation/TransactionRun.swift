@@ -94,8 +94,12 @@ private struct TransactionRun {
     /// The rules of a transaction that depend on the state before it.
     private func check(_ account: Account, code: Bytes) throws(BlockFault) {
         try demand(
-            .blockGas, transaction.gasLimit <= context.gasLeft,
+            .blockGas, min(transaction.gasLimit, context.policy.executionGasMax ?? .max) <= context.gasLeft,
             expected: "at most the \(context.gasLeft.grouped) gas remaining in the block",
+            found: transaction.gasLimit.grouped)
+        try demand(
+            .blockGas, transaction.gasLimit <= context.stateGasLeft,
+            expected: "at most the \(context.stateGasLeft.grouped) state gas remaining in the block",
             found: transaction.gasLimit.grouped)
         try demand(
             .blobs, transaction.blobGas <= context.blobGasLeft,
@@ -224,7 +228,9 @@ private struct TransactionRun {
     }
 
     /// Makes the accounts that wish so run other code (EIP-7702). Wishes that do not hold are passed over.
-    private func delegate<State: StateReader>(on journal: inout Journal<State>) throws(State.Failure) {
+    private func delegate<State: StateReader>(
+        on journal: inout Journal<State>, paying gas: inout TransactionGas
+    ) throws(State.Failure) {
         for authorization in transaction.authorizations {
             guard authorization.chainID.isZero || authorization.chainID == UInt256(context.block.chainID),
                 authorization.nonce < .max, let authority = try authority(of: authorization, on: &journal)
@@ -235,8 +241,13 @@ private struct TransactionRun {
             guard code.isEmpty || isDelegation(code), (account?.nonce ?? 0) == authorization.nonce else { continue }
             // A key that was replaced has no say any more.
             if context.policy.takesKlaytn, try !journal.key(of: authority).isLegacy { continue }
-            // The intrinsic gas is that of a new account.
-            if account != nil { journal.addRefund(Int64(GasSchedule.authorizationRefund)) }
+            if context.block.fork >= .amsterdam {
+                gas.charge(authorization, by: authority, account)
+                if gas.isExhausted { return }
+            } else if account != nil {
+                // The intrinsic gas is that of a new account.
+                journal.addRefund(Int64(GasSchedule.authorizationRefund))
+            }
             var after = account ?? Account()
             after.nonce += 1
             try journal.setAccount(authority, to: after)
@@ -260,21 +271,19 @@ private struct TransactionRun {
     ) throws(State.Failure) -> TransactionOutcome {
         let payment = try charge(account, on: &journal)
         warm(&journal)
-        try delegate(on: &journal)
+        var gas: TransactionGas = TransactionGas(transaction, from: sender, in: context)
+        let beforeAuthorizations: Checkpoint = journal.checkpoint()
+        try delegate(on: &journal, paying: &gas)
         try updateKey(on: &journal)
         var environment = Environment(
             block: context.block, origin: sender, gasPrice: price, blobHashes: transaction.blobVersionedHashes,
             natives: context.natives, precompileMoves: context.precompileMoves,
             logsTransfers: context.logsTransfers)
         environment.feePayer = transaction.feePayer ?? context.supposedFeePayer
-        // The gas limit is below the intrinsic gas only where nobody asked for `.intrinsicGas`.
-        let intrinsicGas = min(transaction.intrinsicGas(at: context.block.fork), transaction.gasLimit)
-        let gas = transaction.gasLimit - intrinsicGas
-        // The machine counts in 63 bits, which no code can use up: only a halt leaves nothing of them, and takes all.
-        let spare = gas - min(gas, Gas(Int64.max))
         var message = CallMessage(
             caller: sender, target: transaction.to.map { .call($0) } ?? .create(nonce: transaction.nonce),
-            value: transaction.value, input: transaction.data, gas: gas - spare)
+            value: transaction.value, input: transaction.data, gas: 0)
+        gas.fund(&message)
         message.runsCode = transaction.klaytn?.fields.type.runsCode ?? true
         let checkpoint: Checkpoint = journal.checkpoint()
         let outcome =
@@ -284,24 +293,16 @@ private struct TransactionRun {
             } else {
                 try execute(&journal, message, environment)
             }
+        if !outcome.hasStarted { journal.revert(to: beforeAuthorizations) }
         if context.policy.namesBeneficiaries, outcome.gasLeft < message.gas {
             try journal.nameBeneficiary(sender, ofContractsSince: checkpoint)
         }
-        let gasLeft = outcome.gasLeft == 0 ? 0 : outcome.gasLeft + spare
-        let gasUsed = gasUsed(gasLeft: gasLeft, refund: journal.refund)
-        let peakGasUsed = self.gasUsed(gasLeft: gasLeft, refund: 0)
-        try settle(gasUsed, payment, succeeded: outcome.succeeded, on: &journal)
+        let use: TransactionGas.Use = gas.use(after: outcome, refund: journal.refund)
+        try settle(use.paid, payment, succeeded: outcome.succeeded, on: &journal)
         return TransactionOutcome(
-            status: outcome.status, gasUsed: gasUsed, peakGasUsed: peakGasUsed, blobGasUsed: transaction.blobGas,
-            created: outcome.created, effects: journal.closeTransaction())
-    }
-
-    /// A fifth at most is given back of what was used (EIP-3529; half of it before); the floor holds after that
-    /// (EIP-7623).
-    private func gasUsed(gasLeft: Gas, refund: Int64) -> Gas {
-        let used = transaction.gasLimit - gasLeft
-        let afterRefund = used - min(used / context.block.fork.refundQuotient, Gas(max(0, refund)))
-        return min(max(afterRefund, transaction.floorGas(at: context.block.fork)), transaction.gasLimit)
+            status: outcome.status, gasUsed: use.paid, peakGasUsed: use.peak, executionGasUsed: use.execution,
+            stateGasUsed: use.state, blobGasUsed: transaction.blobGas, created: outcome.created,
+            effects: journal.closeTransaction())
     }
 
     /// Returns what was paid for gas that is left, and pays the tip for the rest; where there is an economy, all goes

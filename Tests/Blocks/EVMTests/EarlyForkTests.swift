@@ -62,14 +62,14 @@ struct EarlyForkTests {
         for (opcode, first) in [
             (0xfd, Fork.byzantium), (0xfa, .byzantium), (0x3d, .byzantium), (0x1b, .constantinople),
             (0xf5, .constantinople), (0x46, .istanbul), (0x48, .london), (0x5f, .shanghai), (0x5c, .cancun),
-            (0x1e, .osaka),
+            (0x1e, .osaka), (0x4b, .amsterdam), (0xe6, .amsterdam), (0xe8, .amsterdam),
         ] {
             for fork in Fork.allCases {
                 #expect((rule(opcode, fork).needed == .max) == (fork < first), "\(opcode) at \(fork)")
             }
         }
         let balances = Fork.allCases.map { rule(0x31, $0).gas }
-        #expect(balances == [20, 400, 400, 400, 400, 400, 700, 100, 100, 100, 100, 100, 100, 100])
+        #expect(balances == [20, 400, 400, 400, 400, 400, 700, 100, 100, 100, 100, 100, 100, 100, 100])
         #expect(Fork.allCases.map { rule(0x54, $0).gas }.prefix(8) == [50, 200, 200, 200, 200, 200, 800, 100])
         #expect(Fork.allCases.sorted() == Fork.allCases)
     }

@@ -16,8 +16,8 @@ struct `Names of opcodes` {
 
     @Test
     func `no two have the same`() {
-        let names = (UInt8.min...UInt8.max).compactMap(Opcode.mnemonic)
-        #expect(names.count == 150)
+        let names = (UInt8.min...UInt8.max).compactMap { Opcode.mnemonic($0, at: .amsterdam) }
+        #expect(names.count == 154)
         #expect(Set(names).count == names.count)
     }
 

@@ -26,6 +26,9 @@ struct SampleBlocks {
         var accounts: FixtureObject = [key.address.hex: ["balance": "0x100000000000000000000000000"]]
         // STOP: no requests.
         var contracts: [Address: Bytes] = [SystemCalls.withdrawals: [0], SystemCalls.consolidations: [0]]
+        if fork >= .amsterdam {
+            contracts.merge([SystemCalls.builderDeposits: [0], SystemCalls.builderExits: [0]]) { $1 }
+        }
         contracts.merge(code) { $1 }
         for (address, code) in contracts where !code.isEmpty {
             accounts[address.hex] = ["nonce": "0x1", "code": code.hex]
@@ -40,18 +43,23 @@ struct SampleBlocks {
 
     /// The next header, as far as it does not depend on a body.
     var nextHeader: EthereumHeader {
-        EthereumHeader(
+        var header: EthereumHeader = EthereumHeader(
             parentHash: parent.hash, stateRoot: parent.stateRoot, number: 1, gasLimit: parent.gasLimit, timestamp: 12,
             baseFeePerGas: baseFee(after: parent), requestsHash: parent.requestsHash)
+        guard rules.phases[0].fork >= .amsterdam else { return header }
+        header.blockAccessListHash = .zero
+        header.slotNumber = 77
+        return header
     }
 
     func transaction(
-        _ kind: Transaction.Kind = .dynamicFee, nonce: UInt64 = 0, to: Address, data: Bytes = [],
+        _ kind: Transaction.Kind = .dynamicFee, nonce: UInt64 = 0, to: Address, value: UInt256 = 0, data: Bytes = [],
         gasLimit: Gas = 1_000_000, blobs: Int = 0
     ) -> Transaction {
         Transaction.signed(
             Transaction.Content(
-                kind: kind, chainID: 1, nonce: nonce, maxFeePerGas: 1_000, gasLimit: gasLimit, to: to, data: data,
+                kind: kind, chainID: 1, nonce: nonce, maxFeePerGas: 1_000, gasLimit: gasLimit, to: to, value: value,
+                data: data,
                 maxFeePerBlobGas: 1,
                 blobVersionedHashes: (0..<blobs).map { Hash32(0x0100_0000_0000_0000, 0, 0, UInt64($0)) }),
             by: key)
@@ -70,8 +78,8 @@ struct SampleBlocks {
         header.transactionsRoot = Block.transactionsRoot(of: transactions)
         header.withdrawalsRoot = Withdrawal.root(of: withdrawals)
         change(&header)
-        // Each try tells one more of the six fields that execution decides.
-        for _ in 0..<7 {
+        // Each try tells one more of the seven fields that execution decides.
+        for _ in 0..<8 {
             let block = EthereumBlock(header: header, transactions: transactions, withdrawals: withdrawals)
             do {
                 return (block, try validate(block))
@@ -105,6 +113,7 @@ extension EthereumHeader {
         case .receiptsRoot: receiptsRoot = try Hash32(hex: fault.expected)
         case .logsBloom: logsBloom = LogsBloom(try Bytes(hex: fault.expected))
         case .requestsHash: requestsHash = try Hash32(hex: fault.expected)
+        case .blockAccessListHash: blockAccessListHash = try Hash32(hex: fault.expected)
         case .stateRoot: stateRoot = try Hash32(hex: fault.expected)
         default: throw fault
         }

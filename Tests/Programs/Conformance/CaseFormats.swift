@@ -56,6 +56,7 @@ func namedFork(_ name: String) -> (fork: Fork, blobs: BlobSchedule)? {
     case "Osaka": (.osaka, .prague)
     case "BPO1": (.osaka, .firstBlobFork)
     case "BPO2": (.osaka, .secondBlobFork)
+    case "Amsterdam": (.amsterdam, .secondBlobFork)
     default: nil
     }
 }

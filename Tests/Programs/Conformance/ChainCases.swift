@@ -149,7 +149,9 @@ private struct Refusal {
     /// Upstream's names are finer, and clients differ in which of several faults they see first. But a block with a
     /// transaction that cannot run must not be refused only for what came of running it.
     func isFor(_ exception: String) -> Bool {
-        let outcomes: Set<EthereumRule> = [.stateRoot, .receiptsRoot, .logsBloom, .gasUsed, .requestsHash]
+        let outcomes: Set<EthereumRule> = [
+            .stateRoot, .receiptsRoot, .logsBloom, .gasUsed, .requestsHash, .blockAccessListHash,
+        ]
         guard let rule, outcomes.contains(rule) else { return true }
         return !exception.split(separator: "|").allSatisfy { $0.hasPrefix("TransactionException.") }
     }

@@ -10,7 +10,7 @@ struct ConformanceCommand: ParsableCommand {
         discussion: """
             Takes every .json and .json.gz below the folder whose contents have the shape of a state test, a \
             blockchain test, a transaction test or a list of precompile vectors, whatever folders they lie in. \
-            Cancun, Prague and Osaka are run; cases of other forks are counted as not applicable, by name. \
+            Cancun to Amsterdam are run; cases of other forks are counted as not applicable, by name. \
             Ends with a line for each suite, and with exit code 1 if a case failed.
 
             Without --fixtures the folder is $FIRETOWER_FIXTURES, else ../shared/fixtures beside the checkout. Where \

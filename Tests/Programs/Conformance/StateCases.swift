@@ -45,13 +45,15 @@ private func stateBlock(
     _ environment: FixtureObject, fork: (fork: Fork, blobs: BlobSchedule), config: FixtureObject?
 ) throws -> BlockEnvironment {
     let excess = environment["currentExcessBlobGas"] == nil ? 0 : try environment.number("currentExcessBlobGas")
-    return BlockEnvironment(
+    var block: BlockEnvironment = BlockEnvironment(
         fork: fork.fork, chainID: config?["chainid"] == nil ? 1 : try config?.number("chainid") ?? 1,
         number: try environment.number("currentNumber"), timestamp: try environment.number("currentTimestamp"),
         beneficiary: try environment.address("currentCoinbase"), gasLimit: try environment.number("currentGasLimit"),
         baseFeePerGas: environment["currentBaseFee"] == nil ? 0 : try environment.word("currentBaseFee"),
         prevRandao: environment["currentRandom"] == nil ? .zero : try environment.hash("currentRandom"),
         blobBaseFee: blobBaseFee(excessBlobGas: excess, under: fork.blobs))
+    if environment["slotNumber"] != nil { block.slotNumber = try environment.number("slotNumber") }
+    return block
 }
 
 private struct StateTest {
@@ -83,7 +85,8 @@ private struct StateTest {
         let policy = TransactionPolicy.ethereum(block.fork)
         let rules = TransactionRules(in: block, policy: policy)
         let context = TransactionContext(
-            in: block, policy: policy, gasLeft: block.gasLimit, blobGasLeft: blobs.max * GasSchedule.blob)
+            in: block, policy: policy, gasLeft: block.gasLimit, stateGasLeft: block.gasLimit,
+            blobGasLeft: blobs.max * GasSchedule.blob)
         do {
             let transaction = try Transaction(envelope: post.bytes("txbytes"))
             let signer = try rules.sender(of: transaction, at: 0)

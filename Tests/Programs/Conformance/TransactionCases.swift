@@ -37,7 +37,10 @@ private func compareTransaction(
         try compare("hash", transaction.hash, result.hash("hash"))
         try compare("sender", sender, result.address("sender"))
         if result["intrinsicGas"] != nil {
-            try compare("intrinsic gas", transaction.intrinsicGas, result.number("intrinsicGas"))
+            // Upstream gives the least gas limit that is valid.
+            let least: Gas = max(
+                transaction.intrinsicGas(at: fork, from: sender), transaction.floorGas(at: fork, from: sender))
+            try compare("intrinsic gas", least, result.number("intrinsicGas"))
         }
         return lines.isEmpty ? .passed : .failed(lines.joined(separator: "\n"))
     } catch let error as TransactionError {

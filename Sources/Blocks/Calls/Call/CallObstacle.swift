@@ -54,11 +54,11 @@ extension Transaction.Content {
         if to == nil, block.fork >= .shanghai, data.count > block.initCodeBytesMax {
             return told(.initCodeTooLarge(bytes: data.count, limit: block.initCodeBytesMax))
         }
-        let intrinsicGas = Transaction(self, signature: .nobodys).intrinsicGas(at: block.fork)
+        let transaction: Transaction = Transaction(self, signature: .nobodys)
+        let intrinsicGas: Gas = transaction.intrinsicGas(at: block.fork, from: sender)
         guard gasLimit >= intrinsicGas else { return told(.intrinsicGas(required: intrinsicGas, limit: gasLimit)) }
-        guard block.fork < .prague || gasLimit >= floorGas else {
-            return told(.floorGas(required: floorGas, limit: gasLimit))
-        }
+        let floorGas: Gas = transaction.floorGas(at: block.fork, from: sender)
+        guard gasLimit >= floorGas else { return told(.floorGas(required: floorGas, limit: gasLimit)) }
         return nil
     }
 

@@ -16,6 +16,10 @@ public struct CallMessage: Hashable, Sendable {
     public var isStatic: Bool
     /// Without it a call moves its value and ends, whatever code the target has.
     public var runsCode: Bool = true
+    /// What pays for new state before `gas` does, from Amsterdam on.
+    package var stateGas: StateGas = StateGas()
+    /// The gas has run out while the transaction was prepared, so the message halts without reading anything.
+    package var isOutOfGas: Bool = false
 
     public enum Target: Hashable, Sendable {
         case call(Address)
@@ -50,6 +54,9 @@ public struct Outcome: Hashable, Sendable {
     public let gasLeft: Gas
     /// The contract that a successful creation made.
     public let created: Address?
+    package var stateGas: StateGas = StateGas()
+    /// False if the gas did not cover what Amsterdam charges before the first opcode.
+    package var hasStarted: Bool = true
 
     package init(status: Status, gasLeft: Gas, created: Address?) {
         (self.status, self.gasLeft, self.created) = (status, gasLeft, created)
@@ -73,9 +80,9 @@ public enum Halt: String, Hashable, Sendable, CaseIterable {
     case insufficientBalance
     /// Two creations at one address (EIP-684, EIP-7610).
     case addressCollision
-    /// Code longer than 24,576 bytes (EIP-170).
+    /// Code longer than `BlockEnvironment.codeBytesMax`.
     case codeTooLarge
-    /// Initcode longer than 49,152 bytes (EIP-3860).
+    /// Initcode longer than `BlockEnvironment.initCodeBytesMax`.
     case initCodeTooLarge
     /// New code that starts with 0xef (EIP-3541).
     case codeStartsWithEF

@@ -25,6 +25,9 @@ struct CallStack: ~Copyable {
     /// The rules of the message that runs.
     private(set) var fork = Fork.osaka
     private(set) var codeBytesMax = 0
+    /// The state gas of the call that runs, and that of the calls below it. Both are unused before Amsterdam.
+    var stateGas: StateGas = StateGas()
+    var callersStateGas: Buffer<CallerStateGas> = Buffer(capacity: 16)
 
     init() { unsafe words = Self.allocate(words: wordsMax) }
 
@@ -52,6 +55,7 @@ struct CallStack: ~Copyable {
     mutating func clear(for block: BlockEnvironment) {
         (fork, codeBytesMax) = (block.fork, block.codeBytesMax)
         frames.removeAll()
+        callersStateGas.removeAll()
         codes.removeAll(keepingCapacity: true)
         returnData.removeAll()
         memory.shrink()

@@ -11,7 +11,8 @@ extension CallStack {
     ) -> Step {
         let level = frames.count - 1
         let frame = frames[level]
-        let takesValue = opcode == Instruction.call.rawValue || opcode == Instruction.callcode.rawValue
+        let isCall = opcode == Instruction.call.rawValue
+        let takesValue = isCall || opcode == Instruction.callcode.rawValue
         let target = Address(truncating: operand(1))
         let value = takesValue ? operand(2) : 0
         let firstRange = takesValue ? 3 : 2
@@ -19,36 +20,34 @@ extension CallStack {
         guard overlay.accounts[number].isLoaded else { return .need(.account(number)) }
         guard var code = overlay.code(of: number) else { return .need(.code(number)) }
         overlay.logCode(of: number, bytes: code.count)
-        var codeAddress: Address? = target
         var delegateNumber: Int?
         if environment.block.fork >= .prague, let delegate = code.delegate {
             let named = overlay.number(of: delegate)
             guard overlay.accounts[named].isLoaded else { return .need(.account(named)) }
             guard let delegated = overlay.code(of: named) else { return .need(.code(named)) }
-            (code, codeAddress, delegateNumber) = (delegated, nil, named)
+            (code, delegateNumber) = (delegated, named)
             overlay.logCode(of: named, bytes: code.count)
         }
         // From here on nothing is lacking.
         guard let input = range(firstRange), let output = range(firstRange + 2) else {
             return halt(.outOfGas, &overlay, &tracer)
         }
-        let isCall = opcode == Instruction.call.rawValue
-        let fork = environment.block.fork
-        var cost = overlay.accessCost(number, fork)
-        if fork < .berlin { cost = fork.callGas }
-        if let delegateNumber { cost += overlay.accessCost(delegateNumber, environment.block.fork) }
-        if !value.isZero { cost += DynamicGas.callValue }
-        if isCall, overlay.isMade(number, by: value, fork), environment.chargesNewAccounts {
-            cost += DynamicGas.newAccount
-        }
+        let makesAccount: Bool = isCall && overlay.isMade(number, by: value, fork) && environment.chargesNewAccounts
+        let accountCharge: Gas = makesAccount ? AmsterdamGas.newAccount : 0
         let memoryEnd = max(input.end, output.end)
-        let gas = grow(frame.memoryBase, from: frame.memoryCount, to: memoryEnd, gas: frame.gas) - cost
+        var gas: Int64 = grow(frame.memoryBase, from: frame.memoryCount, to: memoryEnd, gas: frame.gas)
+        if fork < .amsterdam {
+            gas -= overlay.callCost(number, delegateNumber, hasValue: !value.isZero, makesAccount: makesAccount, fork)
+        } else if !isCall || value.isZero || !frame.isStatic {
+            gas = chargeCall(
+                of: number, delegate: delegateNumber, hasValue: !value.isZero, accountCharge: accountCharge, gas: gas,
+                &overlay)
+        }
         guard gas >= 0 else { return halt(.outOfGas, &overlay, &tracer) }
         if isCall, !value.isZero, frame.isStatic { return halt(.staticViolation, &overlay, &tracer) }
         // EIP-150: a 64th stays with the caller; before, the caller gives what it says or fails.
-        let grantedMax = fork.keepsGasBack ? gas - gas / 64 : gas
         guard fork.keepsGasBack || operand(0) <= UInt256(UInt64(gas)) else { return halt(.outOfGas, &overlay, &tracer) }
-        let granted = operand(0).clamped(to: grantedMax)
+        let granted = operand(0).clamped(to: fork.keepsGasBack ? gas - gas / 64 : gas)
         frames[level].gas = gas - granted
         frames[level].memoryCount = max(frame.memoryCount, Self.wholeWords(memoryEnd))
         frames[level].stackCount -= firstRange + 4
@@ -58,9 +57,11 @@ extension CallStack {
             let bytes = Input.memory(start: frame.memoryBase + input.start, count: input.count)
             showRefused(halt, Self.kind(of: opcode), frame, target, value, bytes, childGas, gas - granted, &tracer)
             frames[level].gas += childGas
+            if fork >= .amsterdam { stateGas.refund(accountCharge, to: &frames[level].gas) }
             push(0)
             return .proceed
         }
+        if fork >= .amsterdam { lendStateGas(accountCharge: accountCharge) }
         let isDelegate = opcode == Instruction.delegatecall.rawValue
         let runsHere = isDelegate || opcode == Instruction.callcode.rawValue
         return open(
@@ -69,8 +70,9 @@ extension CallStack {
                 address: runsHere ? frame.address : target, caller: isDelegate ? frame.caller : frame.address,
                 value: isDelegate ? frame.value : value, movesValue: isCall,
                 input: .memory(start: frame.memoryBase + input.start, count: input.count), gas: childGas,
-                isStatic: frame.isStatic || opcode == Instruction.staticcall.rawValue, codeAddress: codeAddress,
-                code: code, outputStart: output.start, outputCount: output.count, payer: frame.account),
+                isStatic: frame.isStatic || opcode == Instruction.staticcall.rawValue,
+                codeAddress: delegateNumber == nil ? target : nil, code: code, outputStart: output.start,
+                outputCount: output.count, payer: frame.account),
             target: target, &overlay, in: environment, &tracer)
     }
 
@@ -92,7 +94,7 @@ extension CallStack {
         // From here on nothing is lacking.
         returnData.removeAll()
         // EIP-150: a 64th stays with the creator.
-        let granted = environment.block.fork.keepsGasBack ? frame.gas - frame.gas / 64 : frame.gas
+        var granted: Int64 = environment.block.fork.keepsGasBack ? frame.gas - frame.gas / 64 : frame.gas
         let kind: TracedCall.Kind = creation.salt == nil ? .create : .create2
         let halt =
             refusal(of: creation.value, by: frame.account, &overlay) ?? (creator.nonce == .max ? .nonceOverflow : nil)
@@ -103,9 +105,17 @@ extension CallStack {
             push(0)
             return .proceed
         }
-        frames[level].gas -= granted
         overlay.access(number)
         overlay.warm(number)
+        if fork >= .amsterdam {
+            let accountCharge: Gas = overlay.isDead(number) ? AmsterdamGas.newAccount : 0
+            var gas: Int64 = frame.gas
+            guard stateGas.charge(accountCharge, orFrom: &gas) else { return self.halt(.outOfGas, &overlay, &tracer) }
+            frames[level].gas = gas
+            granted = gas - gas / 64
+            lendStateGas(accountCharge: accountCharge)
+        }
+        frames[level].gas -= granted
         overlay.raiseNonce(frame.account)
         return openCreation(
             Callee(
@@ -127,23 +137,36 @@ extension CallStack {
         guard overlay.accounts[number].isLoaded else { return .need(.account(number)) }
         let balance = overlay.accounts[frame.account].current?.balance ?? 0
         overlay.logBalance(of: frame.account)
-        // Unlike others, SELFDESTRUCT pays nothing for a warm account.
-        let access = overlay.accessCost(number, environment.block.fork)
-        var cost = access == DynamicGas.warmAccess ? 0 : access
-        let fork = environment.block.fork
-        if fork.keepsGasBack, overlay.isMade(number, by: balance, fork), environment.chargesNewAccounts {
-            cost += DynamicGas.newAccount
-        }
-        guard frame.gas >= cost else { return halt(.outOfGas, &overlay, &tracer) }
-        frames[level].gas -= cost
+        let isPaid: Bool =
+            fork >= .amsterdam
+            ? bequeath(balance, to: number, &overlay) : bequeathOrBurn(balance, to: number, &overlay, in: environment)
+        guard isPaid else { return halt(.outOfGas, &overlay, &tracer) }
         frames[level].stackCount -= 1
         tracer.begin(
             TracedCall(
                 kind: .selfDestruct, depth: frames.count, caller: frame.address, target: heir, value: balance,
                 input: [], gas: 0, callerGas: Gas(frames[level].gas)))
         tracer.end(TracedResult(depth: frames.count, status: .success, gasUsed: 0, output: []))
+        returnData.removeAll()
+        return close(.success, &overlay, &tracer)
+    }
+
+    /// What SELFDESTRUCT costs and changes before Amsterdam. Returns whether the frame's gas is enough.
+    private mutating func bequeathOrBurn(
+        _ balance: UInt256, to number: Int, _ overlay: inout Overlay, in environment: borrowing Environment
+    ) -> Bool {
+        let level: Int = frames.count - 1
+        let frame: Frame = frames[level]
+        // Unlike others, SELFDESTRUCT pays nothing for a warm account.
+        let access = overlay.accessCost(number, fork)
+        var cost = access == DynamicGas.warmAccess ? 0 : access
+        if fork.keepsGasBack, overlay.isMade(number, by: balance, fork), environment.chargesNewAccounts {
+            cost += DynamicGas.newAccount
+        }
+        guard frame.gas >= cost else { return false }
+        frames[level].gas -= cost
         if environment.logsTransfers, !balance.isZero {
-            overlay.logTransfer(from: frame.address, to: heir, balance)
+            overlay.logTransfer(from: frame.address, to: overlay.accounts[number].address, balance)
         }
         overlay.debit(frame.account, balance)
         overlay.credit(number, balance)
@@ -153,8 +176,7 @@ extension CallStack {
             overlay.debit(frame.account, overlay.accounts[frame.account].current?.balance ?? 0)
             overlay.markDestroyed(frame.account)
         }
-        returnData.removeAll()
-        return close(.success, &overlay, &tracer)
+        return true
     }
 
     // MARK: Parts
@@ -225,6 +247,20 @@ extension CallStack {
                 value: kind == .delegateCall ? frame.value : value, input: unsafe Bytes(bytes(of: input)),
                 gas: Gas(gas), callerGas: Gas(callerGas)))
         tracer.end(TracedResult(depth: frames.count, status: .halted(halt), gasUsed: 0, output: []))
+    }
+}
+
+extension Overlay {
+    /// What one of the four calls costs before Amsterdam, without its memory.
+    @inline(__always)
+    fileprivate mutating func callCost(
+        _ target: Int, _ delegate: Int?, hasValue: Bool, makesAccount: Bool, _ fork: Fork
+    ) -> Int64 {
+        var cost: Int64 = accessCost(target, fork)
+        if fork < .berlin { cost = fork.callGas }
+        if let delegate { cost += accessCost(delegate, fork) }
+        if hasValue { cost += DynamicGas.callValue }
+        return makesAccount ? cost + DynamicGas.newAccount : cost
     }
 }
 

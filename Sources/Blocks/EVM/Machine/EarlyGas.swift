@@ -38,6 +38,7 @@ private let arrivals: [(ClosedRange<Int>, Fork)] = [
     (0x5f...0x5f, .shanghai),  // EIP-3855
     (0x49...0x4a, .cancun), (0x5c...0x5e, .cancun),  // EIP-4844, EIP-7516, EIP-1153, EIP-5656
     (0x1e...0x1e, .osaka),  // EIP-7939
+    (0x4b...0x4b, .amsterdam), (0xe6...0xe8, .amsterdam),  // EIP-7843, EIP-8024
 ]
 
 /// What the static price of `opcode` was at `fork`, or nil where it is that of Osaka.
@@ -45,7 +46,7 @@ func earlyPrice(of opcode: Int, at fork: Fork) -> Int32? {
     Repricing.all.first { $0.opcode == opcode && fork < $0.until }?.gas
 }
 
-/// Whether `opcode` exists at `fork`, given that it does at Osaka.
+/// Whether `opcode` exists at `fork`, given that it does at the latest one.
 func exists(_ opcode: Int, at fork: Fork) -> Bool {
     !arrivals.contains { $0.0.contains(opcode) && fork < $0.1 }
 }

@@ -16,8 +16,10 @@ public struct BlockEnvironment: Hashable, Sendable {
     public var prevRandao: Hash32
     /// Peb per blob gas (EIP-7516). It is 1 where there are no blobs.
     public var blobBaseFee: UInt256
-    /// The longest code of a contract (EIP-170). Some permissioned networks allow more.
-    public var codeBytesMax = 24_576
+    /// The longest code of a contract (EIP-170, EIP-7954). Some permissioned networks allow more.
+    public var codeBytesMax: Int
+    /// The slot of the beacon chain (EIP-7843).
+    public var slotNumber: UInt64 = 0
 
     /// The initcode limit of a network on which it does not follow the code size limit.
     public var fixedInitCodeBytesMax: Int?
@@ -47,6 +49,7 @@ public struct BlockEnvironment: Hashable, Sendable {
         self.baseFeePerGas = baseFeePerGas
         self.prevRandao = prevRandao
         self.blobBaseFee = blobBaseFee
+        codeBytesMax = fork >= .amsterdam ? 65_536 : 24_576
     }
 }
 
@@ -62,7 +65,8 @@ public struct Environment: Sendable {
     public var natives: NativeContracts
     /// Precompiled contracts that stand elsewhere than the fork says.
     public var precompileMoves: PrecompileMoves
-    /// Whether every transfer of value leaves a log (`LogRecord.isTransfer`), which no block has.
+    /// Whether every transfer of value leaves a log (`LogRecord.isTransfer`), which no block has. It has no
+    /// effect from Amsterdam on, where transfers leave real logs.
     public var logsTransfers: Bool
     /// Who pays the fee, or a share of it, where that is not `origin` alone.
     public var feePayer: Address?

@@ -19,6 +19,7 @@ public enum Fork: String, CaseIterable, Comparable, Hashable, Sendable {
     case cancun = "Cancun"
     case prague = "Prague"
     case osaka = "Osaka"
+    case amsterdam = "Amsterdam"
 
     public static func < (left: Fork, right: Fork) -> Bool {
         left.order < right.order
@@ -41,6 +42,7 @@ public enum Fork: String, CaseIterable, Comparable, Hashable, Sendable {
         case .cancun: 11
         case .prague: 12
         case .osaka: 13
+        case .amsterdam: 14
         }
     }
 }

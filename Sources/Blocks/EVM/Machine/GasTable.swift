@@ -37,10 +37,11 @@ final class OpcodeRules: @unchecked Sendable {
     let rules: UnsafeMutablePointer<OpcodeRule>
 
     private static let osaka = OpcodeRules(.osaka)
+    private static let amsterdam: OpcodeRules = OpcodeRules(.amsterdam)
     private static let earlier = Fork.allCases.map { OpcodeRules($0) }
 
     static func of(_ fork: Fork) -> OpcodeRules {
-        fork == .osaka ? osaka : earlier[fork.order]
+        fork == .osaka ? osaka : fork == .amsterdam ? amsterdam : earlier[fork.order]
     }
 
     private init(_ fork: Fork) {
@@ -54,7 +55,7 @@ final class OpcodeRules: @unchecked Sendable {
             unsafe rules[0x8f + number] = OpcodeRule(gas: 3, pops: number + 1, pushes: number + 1)
         }
         for opcode in 0..<256 {
-            if let gas = earlyPrice(of: opcode, at: fork) {
+            if let gas = fork >= .amsterdam ? AmsterdamGas.opcodes[opcode] : earlyPrice(of: opcode, at: fork) {
                 let rule = unsafe rules[opcode]
                 unsafe rules[opcode] = OpcodeRule(gas: gas, needed: rule.needed, spare: rule.spare)
             }
@@ -66,7 +67,7 @@ final class OpcodeRules: @unchecked Sendable {
         unsafe rules.deallocate()
     }
 
-    /// Yellow Paper, appendices G and H, with the EIPs that changed them up to Osaka.
+    /// Yellow Paper, appendices G and H, with the prices of Osaka.
     private static let table: [(ClosedRange<Int>, Int32, Int, Int)] = [
         (0x00...0x00, 0, 0, 0),  // STOP
         (0x01...0x01, 3, 2, 1), (0x02...0x02, 5, 2, 1), (0x03...0x03, 3, 2, 1),  // ADD MUL SUB
@@ -85,7 +86,7 @@ final class OpcodeRules: @unchecked Sendable {
         (0x3e...0x3e, 3, 3, 0), (0x3f...0x3f, 100, 1, 1),  // RETURNDATACOPY, EXTCODEHASH
         (0x40...0x40, 20, 1, 1), (0x41...0x46, 2, 0, 1),  // BLOCKHASH, COINBASE … CHAINID
         (0x47...0x47, 5, 0, 1), (0x48...0x48, 2, 0, 1),  // SELFBALANCE (EIP-1884), BASEFEE
-        (0x49...0x49, 3, 1, 1), (0x4a...0x4a, 2, 0, 1),  // BLOBHASH, BLOBBASEFEE
+        (0x49...0x49, 3, 1, 1), (0x4a...0x4b, 2, 0, 1),  // BLOBHASH, BLOBBASEFEE SLOTNUM
         (0x50...0x50, 2, 1, 0), (0x51...0x51, 3, 1, 1), (0x52...0x53, 3, 2, 0),  // POP MLOAD MSTORE MSTORE8
         (0x54...0x54, 100, 1, 1), (0x55...0x55, 0, 2, 0),  // SLOAD (EIP-2929), SSTORE (EIP-2200)
         (0x56...0x56, 8, 1, 0), (0x57...0x57, 10, 2, 0),  // JUMP JUMPI
@@ -95,6 +96,7 @@ final class OpcodeRules: @unchecked Sendable {
         (0x60...0x7f, 3, 0, 1),  // PUSH1 … PUSH32
         (0xa0...0xa0, 375, 2, 0), (0xa1...0xa1, 750, 3, 0), (0xa2...0xa2, 1_125, 4, 0),  // LOG0 … LOG4
         (0xa3...0xa3, 1_500, 5, 0), (0xa4...0xa4, 1_875, 6, 0),
+        (0xe6...0xe8, 3, 0, 0),  // DUPN SWAPN EXCHANGE, which check the stack themselves (EIP-8024)
         (0xf0...0xf0, 32_000, 3, 1), (0xf5...0xf5, 32_000, 4, 1),  // CREATE CREATE2
         (0xf1...0xf2, 0, 7, 1), (0xf4...0xf4, 0, 6, 1), (0xfa...0xfa, 0, 6, 1),  // the four calls
         (0xf3...0xf3, 0, 2, 0), (0xfd...0xfd, 0, 2, 0),  // RETURN REVERT

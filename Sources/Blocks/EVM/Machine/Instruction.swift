@@ -10,7 +10,7 @@ enum Instruction: UInt8 {
     case address, balance, origin, caller, callvalue, calldataload, calldatasize, calldatacopy, codesize,
         codecopy, gasprice, extcodesize, extcodecopy, returndatasize, returndatacopy, extcodehash
     case blockhash, coinbase, timestamp, number, prevrandao, gaslimit, chainid, selfbalance, basefee, blobhash,
-        blobbasefee, undefined4b, undefined4c, undefined4d, undefined4e, undefined4f
+        blobbasefee, slotnum, undefined4c, undefined4d, undefined4e, undefined4f
     case pop, mload, mstore, mstore8, sload, sstore, jump, jumpi, pc, msize, gas, jumpdest, tload, tstore, mcopy,
         push0
     case push1, push2, push3, push4, push5, push6, push7, push8, push9, push10, push11, push12, push13, push14,
@@ -28,8 +28,8 @@ enum Instruction: UInt8 {
         undefinedc8, undefinedc9, undefinedca, undefinedcb, undefinedcc, undefinedcd, undefinedce, undefinedcf
     case undefinedd0, undefinedd1, undefinedd2, undefinedd3, undefinedd4, undefinedd5, undefinedd6, undefinedd7,
         undefinedd8, undefinedd9, undefinedda, undefineddb, undefineddc, undefineddd, undefinedde, undefineddf
-    case undefinede0, undefinede1, undefinede2, undefinede3, undefinede4, undefinede5, undefinede6, undefinede7,
-        undefinede8, undefinede9, undefinedea, undefinedeb, undefinedec, undefineded, undefinedee, undefinedef
+    case undefinede0, undefinede1, undefinede2, undefinede3, undefinede4, undefinede5, dupn, swapn,
+        exchange, undefinede9, undefinedea, undefinedeb, undefinedec, undefineded, undefinedee, undefinedef
     case create, call, callcode, `return`, delegatecall, create2, undefinedf6, undefinedf7, undefinedf8,
         undefinedf9, staticcall, undefinedfb, undefinedfc, revert, invalid, selfdestruct
 

@@ -88,6 +88,7 @@ extension CallStack {
                 if !overlay.accounts[number].isLoaded { return lack(.account(number), rule, r) }
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
+                overlay.accessPaid(number)
                 if environment.shardTransaction != nil { overlay.noteBalanceRead(number) }
                 r.top = overlay.accounts[number].current?.balance ?? 0
             case .origin: r.push(UInt256(environment.origin))
@@ -108,6 +109,7 @@ extension CallStack {
                 overlay.logCode(of: number, bytes: code.count)
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
+                overlay.accessPaid(number)
                 r.top = UInt256(UInt64(code.count))
             case .extcodecopy:
                 let number = overlay.number(of: Address(truncating: r.top))
@@ -120,6 +122,7 @@ extension CallStack {
                 guard unsafe copy(UnsafeRawPointer(code.bytes), code.count, &r, frame) else {
                     return .halted(.outOfGas)
                 }
+                overlay.accessPaid(number)
             case .returndatasize: r.push(UInt64(returnData.count))
             case .returndatacopy:
                 let (start, count) = (r.word(1), r.word(2))
@@ -134,6 +137,7 @@ extension CallStack {
                 if !overlay.accounts[number].isLoaded { return lack(.account(number), rule, r) }
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
+                overlay.accessPaid(number)
                 let account = overlay.accounts[number].current ?? Account()
                 // EIP-1052: an account that is empty counts as absent.
                 r.top = account.isEmpty ? 0 : UInt256(account.codeHash)
@@ -166,6 +170,7 @@ extension CallStack {
                 let hashes = environment.blobHashes
                 r.top = r.top < UInt256(UInt64(hashes.count)) ? UInt256(hashes[Int(r.top.limb0)]) : 0
             case .blobbasefee: r.push(environment.block.blobBaseFee)
+            case .slotnum: r.push(environment.block.slotNumber)
 
             // Memory, storage, flow
             case .mload:
@@ -193,9 +198,14 @@ extension CallStack {
                 if frame.isStatic { return .halted(.staticViolation) }
                 let cell = overlay.number(of: r.top, in: frame.account)
                 if !overlay.cells[cell].isLoaded { return lack(.cell(cell), rule, r) }
-                r.gas &-= overlay.storeCost(cell, r.word(1), environment.block.fork)
-                if r.gas < 0 || overlay.hasExhaustedReads { return .halted(.outOfGas) }
-                overlay.store(r.word(1), in: cell, environment.block.fork)
+                if environment.block.fork >= .amsterdam {
+                    r.gas = store(r.word(1), in: cell, gas: r.gas, &overlay)
+                    if r.gas < 0 { return .halted(.outOfGas) }
+                } else {
+                    r.gas &-= overlay.storeCost(cell, r.word(1), environment.block.fork)
+                    if r.gas < 0 || overlay.hasExhaustedReads { return .halted(.outOfGas) }
+                    overlay.store(r.word(1), in: cell, environment.block.fork)
+                }
                 r.drop(2)
             case .pc: r.push(UInt64(r.position))
             case .msize: r.push(UInt64(r.memoryCount))
@@ -207,6 +217,8 @@ extension CallStack {
                 overlay.setTransient(slot, in: frame.account, to: r.pop())
             case .mcopy:
                 if !move(&r, frame) { return .halted(.outOfGas) }
+            case .dupn, .swapn, .exchange:
+                if let halt = r.runDeepStack(Instruction(opcode)) { return .halted(halt) }
 
             case .log0, .log1, .log2, .log3, .log4:
                 if frame.isStatic { return .halted(.staticViolation) }

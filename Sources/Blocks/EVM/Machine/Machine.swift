@@ -96,9 +96,11 @@ extension Journal {
         _ message: CallMessage, _ input: Input, in environment: Environment, _ stack: inout CallStack,
         _ tracer: inout some Tracer
     ) throws(State.Failure) -> Step {
+        stack.stateGas = message.stateGas
         let payer = try loaded(message.caller)
         guard (overlay.accounts[payer].current?.balance ?? 0) >= message.value else {
             stack.outcome = Outcome(status: .halted(.insufficientBalance), gasLeft: message.gas, created: nil)
+            stack.outcome?.stateGas = message.stateGas
             return .proceed
         }
         var callee = Callee(
@@ -106,32 +108,41 @@ extension Journal {
             movesValue: true, input: input, gas: Int64(clamping: message.gas), isStatic: message.isStatic,
             codeAddress: nil, code: .none, payer: payer)
         switch message.target {
-        case .call(let target):
-            callee.account = try loaded(target)
-            callee.address = target
-            if message.runsCode { (callee.codeAddress, callee.code) = (target, try code(of: callee.account)) }
-            overlay.access(callee.account)
-            overlay.warm(callee.account)
-            if environment.block.fork >= .prague, let delegate = callee.code.delegate {
-                let number = try loaded(delegate)
-                overlay.access(number)
-                overlay.warm(number)
-                callee.code = try code(of: number)
-                callee.codeAddress = nil
-            }
-            return stack.open(callee, target: target, &overlay, in: environment, &tracer)
+        case .call(let target): callee.address = target
         case .create(let nonce):
-            let target = creationAddress(of: message.caller, nonce: nonce)
             callee.kind = .create
-            callee.account = try loaded(target)
-            callee.address = target
+            callee.address = creationAddress(of: message.caller, nonce: nonce)
             callee.code = Code(message.input)
             callee.input = .memory(start: 0, count: 0)
-            if overlay.needsStoragePresence(callee.account) { try read(.storagePresence(callee.account)) }
-            overlay.access(callee.account)
-            overlay.warm(callee.account)
-            return stack.openCreation(callee, &overlay, in: environment, &tracer)
         }
+        if message.isOutOfGas { return stack.haltAtEntry(callee, &tracer) }
+        callee.account = try loaded(callee.address)
+        if callee.kind == .create {
+            if overlay.needsStoragePresence(callee.account) { try read(.storagePresence(callee.account)) }
+        } else if message.runsCode {
+            callee.codeAddress = callee.address
+            callee.code = try code(of: callee.account)
+        }
+        overlay.access(callee.account)
+        overlay.warm(callee.account)
+        var delegate: Int?
+        if callee.kind == .call, environment.block.fork >= .prague, let address = callee.code.delegate {
+            delegate = try loaded(address)
+        }
+        if environment.block.fork >= .amsterdam {
+            let uncharged: Callee = callee
+            guard stack.chargeEntry(&callee, delegate: delegate, &overlay) else {
+                return stack.haltAtEntry(uncharged, &tracer)
+            }
+        }
+        if callee.kind == .create { return stack.openCreation(callee, &overlay, in: environment, &tracer) }
+        if let delegate {
+            overlay.access(delegate)
+            overlay.warm(delegate)
+            callee.code = try code(of: delegate)
+            callee.codeAddress = nil
+        }
+        return stack.open(callee, target: callee.address, &overlay, in: environment, &tracer)
     }
 
     /// The code of a loaded account, read if need be.

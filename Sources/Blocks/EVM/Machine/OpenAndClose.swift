@@ -11,7 +11,11 @@ extension CallStack {
     ) -> Step {
         show(callee, target, &tracer)
         let checkpoint = overlay.checkpoint()
-        if let rules = environment.block.skippedTransfers, callee.movesValue, callee.value.isZero {
+        if fork >= .amsterdam {
+            if callee.movesValue, !callee.value.isZero {
+                overlay.transferWithLog(callee.value, from: callee.payer, to: callee.account)
+            }
+        } else if let rules = environment.block.skippedTransfers, callee.movesValue, callee.value.isZero {
             skipTransfer(to: callee, &overlay, in: environment, rules)
         } else if callee.movesValue {
             if !callee.value.isZero {
@@ -65,7 +69,9 @@ extension CallStack {
         } else {
             overlay.credit(callee.account, 0)
         }
-        if !callee.value.isZero {
+        if !callee.value.isZero, fork >= .amsterdam {
+            overlay.transferWithLog(callee.value, from: callee.payer, to: callee.account)
+        } else if !callee.value.isZero {
             overlay.debit(callee.payer, callee.value)
             overlay.credit(callee.account, callee.value)
             if environment.logsTransfers {
@@ -132,7 +138,7 @@ extension CallStack {
         var status = status
         var gasLeft = frame.gas
         if status == .success, frame.isCreation {
-            if let halt = deposit(frame, &gasLeft, &overlay, fork) { status = .halted(halt) }
+            if let halt = deposit(frame, &gasLeft, &overlay) { status = .halted(halt) }
         }
         switch status {
         case .success: break
@@ -153,6 +159,14 @@ extension CallStack {
         return close(.halted(halt), &overlay, &tracer)
     }
 
+    /// Ends an outermost call whose gas does not cover what Amsterdam charges before the first opcode.
+    mutating func haltAtEntry(_ callee: Callee, _ tracer: inout some Tracer) -> Step {
+        show(callee, callee.address, &tracer)
+        let step: Step = settle(.halted(.outOfGas), gasLeft: 0, used: callee.gas, 0, 0, &tracer, created: nil)
+        outcome?.hasStarted = false
+        return step
+    }
+
     /// What a native contract answered.
     mutating func finishNative(
         _ callee: Callee, _ status: Outcome.Status, gasLeft: Gas, output: Bytes, _ overlay: inout Overlay,
@@ -168,12 +182,16 @@ extension CallStack {
     }
 
     /// Stores what initcode returned as the new contract's code. Says why not.
-    private func deposit(_ frame: Frame, _ gas: inout Int64, _ overlay: inout Overlay, _ fork: Fork) -> Halt? {
+    private mutating func deposit(_ frame: Frame, _ gas: inout Int64, _ overlay: inout Overlay) -> Halt? {
         let code = returnData.copy
         // EIP-3541
         if fork >= .london, code.first == 0xef { return .codeStartsWithEF }
-        gas -= Int64(code.count) * DynamicGas.codeByte
-        if gas < 0 { return .outOfGas }
+        if fork < .amsterdam {
+            gas -= Int64(code.count) * DynamicGas.codeByte
+            if gas < 0 { return .outOfGas }
+        } else if code.count <= codeBytesMax, !chargeDeposit(bytes: code.count, gas: &gas) {
+            return .outOfGas
+        }
         if fork.clearsEmptyAccounts, code.count > codeBytesMax { return .codeTooLarge }
         if !code.isEmpty { overlay.setCode(frame.account, to: code) }
         return nil
@@ -184,10 +202,14 @@ extension CallStack {
         _ status: Outcome.Status, gasLeft: Int64, used: Int64, _ outputStart: Int, _ outputCount: Int,
         _ tracer: inout some Tracer, created: Address?
     ) -> Step {
-        showEnd(status, used, &tracer)
+        let returned: Int64 = fork >= .amsterdam ? settleStateGas(status) : 0
+        let gasLeft: Int64 = gasLeft + returned
+        // The outermost call may get back gas that it paid before it started.
+        showEnd(status, max(0, used - returned), &tracer)
         let created = status == .success ? created : nil
         guard !frames.isEmpty else {
             outcome = Outcome(status: status, gasLeft: Gas(gasLeft), created: created)
+            outcome?.stateGas = stateGas
             return .proceed
         }
         let level = frames.count - 1

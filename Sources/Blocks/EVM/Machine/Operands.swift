@@ -132,8 +132,10 @@ extension CallStack {
 extension Overlay {
     /// What it costs to look at an account (EIP-2929), which is warm and accessed from here on. Before Berlin it is
     /// all in the opcode's own price, as if the account was warm.
+    ///
+    /// From Amsterdam on, the caller counts the account as accessed, once it has paid (EIP-7928).
     mutating func accessCost(_ number: Int, _ fork: Fork) -> Int64 {
-        access(number)
+        if fork < .amsterdam { access(number) }
         if reads != nil {
             logAccount(number)
             // More gas than any transaction has.
@@ -142,8 +144,13 @@ extension Overlay {
         guard fork >= .berlin else { return DynamicGas.warmAccess }
         if warm(number) { return DynamicGas.warmAccess }
         // Precompiled contracts are warm from the start.
-        return Precompile.at(accounts[number].address, fork) == nil ? DynamicGas.coldAccount : DynamicGas.warmAccess
+        guard Precompile.at(accounts[number].address, fork) == nil else { return DynamicGas.warmAccess }
+        return fork < .amsterdam ? DynamicGas.coldAccount : AmsterdamGas.coldAccount
     }
+
+    /// Counts an account as accessed that an opcode has paid for. Out of line, to keep the interpreter's loop small.
+    @inline(never)
+    mutating func accessPaid(_ number: Int) { access(number) }
 
     /// What SSTORE costs in all (EIP-2200, EIP-2929).
     @inline(__always)

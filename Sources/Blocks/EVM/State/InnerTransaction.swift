@@ -53,7 +53,7 @@ extension Overlay {
             if accounts[Int(cells[index].account)].isDestroyed, !cells[index].current.isZero { set(cell: index, to: 0) }
         }
         for position in 0..<listedAccounts.count where accounts[Int(listedAccounts[position])].isDestroyed {
-            set(Int(listedAccounts[position]), to: nil)
+            set(Int(listedAccounts[position]), to: accounts[Int(listedAccounts[position])].remainder)
         }
         clearTransactionState()
         for (index, isWarm, isCreated) in outer.accounts {

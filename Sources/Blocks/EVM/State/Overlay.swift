@@ -35,6 +35,14 @@ struct Overlay: ~Copyable {
         var isCreated = false
         /// Goes at the end (EIP-6780).
         var isDestroyed = false
+        /// Whether its balance outlasts that (EIP-8246).
+        var keepsBalance: Bool = false
+
+        /// What is left of it once it is destroyed.
+        var remainder: Account? {
+            guard keepsBalance, let balance = current?.balance, !balance.isZero else { return nil }
+            return Account(balance: balance)
+        }
     }
 
     struct CellEntry: BitwiseCopyable {
@@ -192,8 +200,9 @@ struct Overlay: ~Copyable {
         logBalance(of: index)
     }
 
-    mutating func markDestroyed(_ index: Int) {
+    mutating func markDestroyed(_ index: Int, keepingBalance: Bool = false) {
         guard !accounts[index].isDestroyed else { return }
+        accounts[index].keepsBalance = keepingBalance
         accounts[index].isDestroyed = true
         undo.append(.destroyed(index: Int32(truncatingIfNeeded: index)))
     }
@@ -368,14 +377,14 @@ struct Overlay: ~Copyable {
             let isGone = entry.isDestroyed || isEmptied
             if entry.isDestroyed, entry.atStart?.hasCode == true { deleteStorage(of: index) }
             if isGone {
-                accounts[index].current = nil
+                accounts[index].current = entry.remainder
                 accounts[index].code = -1
                 accounts[index].wasRemoved = true
             }
             if entry.isAccessed {
                 effects.accounts.append(
                     StateChanges.AccountChange(
-                        address: entry.address, before: entry.atStart, after: isGone ? nil : entry.current))
+                        address: entry.address, before: entry.atStart, after: accounts[index].current))
             }
             accounts[index].atStart = accounts[index].current
             accounts[index].isListed = false

@@ -65,8 +65,9 @@ public struct StructLogger: Tracer, Sendable {
         /// Why the opcode could not begin: for want of gas or stack, or of the right to write. Those that failed while
         /// they ran, as INVALID does, show nothing here, as with other clients.
         public internal(set) var error: Halt?
+        let fork: Fork
 
-        public var mnemonic: String { Opcode.mnemonic(opcode) ?? Opcode.undefined(opcode) }
+        public var mnemonic: String { Opcode.mnemonic(opcode, at: fork) ?? Opcode.undefined(opcode) }
         public var haltPoint: HaltPoint { HaltPoint(opcode: opcode, stackCount: stackCount, gas: gas) }
     }
 
@@ -154,7 +155,7 @@ public struct StructLogger: Tracer, Sendable {
             position: step.position, opcode: step.opcode, gas: step.gas, gasCost: 0, depth: step.depth,
             stack: options.stack ? step.stackWords : nil, memory: options.memory ? step.memory : nil,
             storage: nil, returnData: options.returnData ? step.returnData : nil, refund: step.refund,
-            stackCount: step.stackCount, error: nil)
+            stackCount: step.stackCount, error: nil, fork: fork)
     }
 
     private mutating func take(_ size: Int) -> Bool {
@@ -235,10 +236,10 @@ public struct StructLogger: Tracer, Sendable {
             }
             return settle(entry, cost: unsafe Gas(OpcodeRules.of(fork).rules[Int(entry.opcode)].gas))
         }
-        var used = result.gasUsed
-        if call.isCreation, result.status == .success { used -= Gas(DynamicGas.codeByte) * Gas(result.output.count) }
+        // The gas that a creation has used includes the price of its code, which is no part of RETURN.
+        if let cost = effect.depositCost { return settle(entry, cost: cost) }
         // What was left right before it, less what is left now.
-        let left = call.gas - used
+        let left = call.gas - result.gasUsed
         settle(entry, cost: entry.gas - min(left, entry.gas))
     }
 
