@@ -21,7 +21,7 @@ package struct TimedHardfork: Sendable {
         .init("osaka", .osaka, blobs: .prague),
         .init("bpo1", .osaka, blobs: .firstBlobFork),
         .init("bpo2", .osaka, blobs: .secondBlobFork),
-        .init("amsterdam", nil, blobs: nil, adding: ["blockAccessListHash", "slotNumber"]),
+        .init("amsterdam", .amsterdam, blobs: nil, adding: ["blockAccessListHash", "slotNumber"]),
         .init("bpo3", .osaka, blobs: .secondBlobFork),
         .init("bpo4", .osaka, blobs: .secondBlobFork),
         .init("bpo5", .osaka, blobs: .secondBlobFork),
@@ -88,7 +88,11 @@ extension EthereumRules {
 
     /// Why the rules of the block with this header are unknown. Nil if they are known.
     package func unknownRules(of header: EthereumHeader, unknownField: String? = nil) -> UnknownRules? {
-        UnknownRules(at: header.number, time: header.timestamp, unknownField: unknownField, among: unknownHardforks)
+        let unknown: UnknownRules? = UnknownRules(
+            at: header.number, time: header.timestamp, unknownField: unknownField, among: unknownHardforks)
+        // The genesis may have been written before the network chose a time for that hardfork.
+        let isUnscheduled: Bool = header.blockAccessListHash != nil && !phases.contains { $0.fork >= .amsterdam }
+        return unknown ?? (isUnscheduled ? .unscheduledHardfork(Fork.amsterdam.rawValue.lowercased()) : nil)
     }
 
     /// The same for an encoded block, whose body may not be readable. Nil also if its known header fields are not.

@@ -34,6 +34,8 @@ package struct UnknownHardfork: Hashable, Sendable, CustomStringConvertible {
 /// Why this version does not know a block's rules. It says nothing against the block or the node that serves it.
 package enum UnknownRules: Error, Hashable, Sendable, CustomStringConvertible {
     case hardfork(String)
+    /// The header has the fields of a hardfork that the chain's schedule lacks.
+    case unscheduledHardfork(String)
     /// The field's name in JSON, or its position in the encoding.
     case headerField(String)
 
@@ -53,6 +55,8 @@ package enum UnknownRules: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .hardfork(let name): "the chain runs the unsupported hardfork \(name.escapingControls())"
+        case .unscheduledHardfork(let name):
+            "the header has the fields of the hardfork \(name), but the genesis has no \(name)Time"
         case .headerField(let name):
             "the header has the unknown field \(name.escapingControls()), which may belong to a later hardfork"
         }

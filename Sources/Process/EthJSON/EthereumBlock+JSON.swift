@@ -49,6 +49,8 @@ extension EthereumHeader {
             blobGasUsed: try reader.optional("blobGasUsed"), excessBlobGas: try reader.optional("excessBlobGas"),
             parentBeaconBlockRoot: try reader.optional("parentBeaconBlockRoot"),
             requestsHash: try reader.optional("requestsHash"))
+        blockAccessListHash = try reader.optional("blockAccessListHash")
+        slotNumber = try reader.optional("slotNumber")
         ommersHash = try reader.required("sha3Uncles")
         beneficiary = try reader.required("miner")
         transactionsRoot = try reader.required("transactionsRoot")

@@ -133,5 +133,6 @@ extension EthereumHeader {
     fileprivate func hasFields(of fork: Fork) -> Bool {
         (baseFeePerGas != nil) == (fork >= .london) && (withdrawalsRoot == nil || fork >= .shanghai)
             && (excessBlobGas == nil || fork >= .cancun) && (requestsHash == nil || fork >= .prague)
+            && (blockAccessListHash != nil) == (fork >= .amsterdam)
     }
 }

@@ -54,6 +54,10 @@ extension ChainConfiguration {
             header.parentBeaconBlockRoot = .zero
         }
         if fork >= .prague { header.requestsHash = Header.emptyRequestsHash }
+        if fork >= .amsterdam {
+            header.blockAccessListHash = BlockAccessList.empty.ethereumHash
+            header.slotNumber = try document.optional("slotNumber", .uint64) ?? 0
+        }
         return EthereumBlock(header: header, transactions: [], withdrawals: fork >= .shanghai ? [] : nil)
     }
 }

@@ -1,5 +1,6 @@
 import Chain
 package import Configuration
+import EVM
 import EthereumChain
 public import Follower
 import JSON
@@ -131,7 +132,7 @@ public struct GenesisDocument: Sendable {
         }
         do throws(UnknownRules) {
             let phase: EthereumRules.Phase = try start.phase()
-            guard start.hasLondon else { return }
+            guard start.hasLondon || phase.fork >= .amsterdam else { return }
             manifest.hardfork = try phase.hardfork()
             // A fork takes its blob schedule from the origin.
             if manifest.fork == nil, manifest.blobSchedule == nil, phase.blobs != BlobSchedule(manifest.hardfork) {

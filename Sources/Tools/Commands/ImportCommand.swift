@@ -21,8 +21,8 @@ struct ImportCommand: CheckCommand {
             The files contain concatenated RLP-encoded blocks, as exported by geth. They can be binary or hex text, \
             and can be gzipped. They can be given in any order and can overlap. Every block is executed, starting at \
             the genesis or at the state given with --state, and must produce the roots in its header. Seals are not \
-            verified, so --trust-seals is required. Hard forks from Homestead to Osaka are supported. The whole chain \
-            is kept in memory. Exits with 1 if a block is invalid, and with 2 if any block could not be checked.
+            verified, so --trust-seals is required. Hard forks from Homestead to Amsterdam are supported. The whole \
+            chain is kept in memory. Exits with 1 if a block is invalid, and with 2 if any block could not be checked.
             """)
 
     @Flag(help: "Trust seals, proof of work and the beacon chain's decisions without verifying them.")

@@ -90,6 +90,7 @@ extension RPCContext {
         guard phase.activation <= attributes.timestamp, phase.fork >= .cancun else {
             throw .server("building blocks requires the Cancun fork or later")
         }
+        guard phase.fork < .amsterdam else { throw .server("building Amsterdam blocks is not supported") }
         var header = EthereumHeader(
             parentHash: parent.hash, stateRoot: .zero, number: parent.header.number + 1,
             gasLimit: limit < gasLimitAim ? min(gasLimitAim, limit + step) : max(gasLimitAim, limit - step),

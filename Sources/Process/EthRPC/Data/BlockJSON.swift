@@ -217,6 +217,14 @@ extension JSONWriter {
             name("requestsHash")
             hex(requestsHash)
         }
+        if let accessListHash = header.blockAccessListHash {
+            name("blockAccessListHash")
+            hex(accessListHash)
+        }
+        if let slotNumber = header.slotNumber {
+            name("slotNumber")
+            quantity(slotNumber)
+        }
     }
 }
 
