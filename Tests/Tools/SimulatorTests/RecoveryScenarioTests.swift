@@ -13,7 +13,9 @@ struct RecoveryScenarioTests {
             expecting: [Lab.Expectation(.fork, within: .seconds(20))])
         var invalid: Scenario.Step = .init(
             .afterwards(), .inject(fault: "hidden-mint", level: .sealed, by: .proposer),
-            expecting: [Lab.Expectation(.progress(blocks: 6, by: .nodes(["cn1"])), within: .seconds(30))])
+            expecting: [
+                Lab.Expectation(.notice(.stoppedFollowing, by: .nodes(["rn1"]), about: .anybody), within: .seconds(20))
+            ])
         invalid.colluders = .named(["cn1", "cn3", "cn4"])
         let heal: Scenario.Step = .init(.afterwards(), .heal, expecting: [])
         var last: Scenario.Step = .init(.afterwards(.seconds(4)), recovery, expecting: [])
