@@ -859,23 +859,20 @@ let toolsTests: [Target] = [
     tests(
         "LabTests",
         uses: [
-            "Plans",
-            "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Incidents", "Configuration", "Lab",
+            "Primitives", "JSON", "Chain", "FaultProofs", "FaultCatalog", "Incidents", "Configuration", "Plans", "Lab",
             "Scenarios",
         ]),
     tests(
         "SimulatorTests",
         uses: [
-            "Plans",
             "Primitives", "LinkModel", "Crypto", "ABI", "EVM", "Chain", "Blobs", "Validation", "FaultProofs",
             "ChainAccess", "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus",
-            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Lab", "Simulator",
+            "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct", "Configuration", "Plans", "Lab", "Simulator",
             "Scenarios", "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
         uses: [
-            "Plans",
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "LinkModel", "Crypto", "JSON", "EVM", "Chain",
             "FaultProofs", "ChainAccess", "NativeCalls", "FaultCatalog", "Ranger", "Node", "Incidents", "Misconduct",
             "Network", "RPCServer", "NodeAPI", "EthJSON", "Configuration", "ChainClient", "Lab", "Launcher", "Load",

@@ -2,7 +2,7 @@ public import Chain
 public import Primitives
 
 /// A block that hands over to another council.
-public struct CouncilChange: Hashable, Sendable {
+public struct CouncilHandover: Hashable, Sendable {
     /// The last block that the council before sealed.
     public var height: Height
     /// Seals from the next block on.

@@ -313,7 +313,7 @@ public struct StoreView {
     /// The first changes of the council, ascending.
     public func councilChanges(
         countMax: Int = CouncilHistory.stepsMax
-    ) throws(StorageError) -> [CouncilChange] {
+    ) throws(StorageError) -> [CouncilHandover] {
         try tables.councils.changes(countMax: countMax)
     }
 

@@ -170,7 +170,7 @@ struct `The councils of a chain` {
         let store = try ChainStore.open(path: scratch["chain.sqlite"], genesis: chain.genesis)
         let members = chain.genesis.council.members
         let changes = try (1...3).map {
-            CouncilChange(height: Height(10 * $0), council: try Council(Array(members.prefix($0))))
+            CouncilHandover(height: Height(10 * $0), council: try Council(Array(members.prefix($0))))
         }
         for change in changes { try store.tables.councils.insert(change.council, after: change.height) }
         #expect(try store.view.councilChanges() == changes)

@@ -32,8 +32,8 @@ final class CouncilTable {
     }
 
     /// The first changes of the council, ascending.
-    func changes(countMax: Int) throws(StorageError) -> [CouncilChange] {
-        var found: [CouncilChange] = []
+    func changes(countMax: Int) throws(StorageError) -> [CouncilHandover] {
+        var found: [CouncilHandover] = []
         readAll.bind(1, Int64(countMax))
         try readAll.rows { (row) throws(StorageError) in
             found.append(try change(in: row))
@@ -42,11 +42,11 @@ final class CouncilTable {
         return found
     }
 
-    private func change(in row: Statement) throws(StorageError) -> CouncilChange {
+    private func change(in row: Statement) throws(StorageError) -> CouncilHandover {
         let bytes = row.bytes(1)
         guard row.uint64(2) == UInt64(Checksum.of(bytes)) else { throw row.damaged(1, "a wrong checksum") }
         do throws(RLPError) {
-            return CouncilChange(height: row.uint64(0), council: try Council(rlp: bytes))
+            return CouncilHandover(height: row.uint64(0), council: try Council(rlp: bytes))
         } catch {
             throw row.damaged(1, "\(error)")
         }
