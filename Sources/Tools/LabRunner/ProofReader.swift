@@ -23,31 +23,38 @@ struct ProofReader {
         )
     }
 
-    /// - Returns: All that was seen by the end, with each fault that was: more may come while others are read.
+    /// More faults may come while others are read, and a repeating one can bring them faster than they are checked.
+    private static let passesMax: Int = 3
+
+    /// - Returns: All that was seen by the start of the last pass, with the proof of each of those faults.
     func run() async -> Observations {
+        var seen: Observations = notebook.observations
+        var fetched: Set<Hash32> = Set(seen.proofs.map(\.id))
         var tried: Set<ObservedFault> = []
         var failures: [(id: Hash32, text: String)] = []
-        while true {
-            let seen = notebook.observations
-            let fetched: Set<Hash32> = Set(seen.proofs.map(\.id))
-            func isRead(_ id: Hash32) -> Bool { fetched.contains(id) }
-            let unread = seen.faults.filter { !tried.contains($0) && !isRead($0.report.id) }
-            guard let observed = unread.first(where: { !notebook.isResting($0.report.holder) }) else {
-                // A failure matters only if no other node has returned the proof.
-                let troubles = failures.filter { !isRead($0.id) }.map(\.text)
-                guard !troubles.isEmpty else { return seen }
-                notebook.tell { for text in troubles { $0.trouble(text) } }
-                return notebook.observations
-            }
-            tried.insert(observed)
-            let report: FaultReport = observed.report
-            do throws(TestnetError) {
-                let proof = try await read(report)
-                notebook.tell { if let proof { $0.tell(proof) } else { $0.droppedProofs.insert(report.id) } }
-            } catch {
-                failures.append((report.id, "cannot read proof \(report.id.short) from \(report.holder): \(error)"))
+        for _ in 0..<Self.passesMax {
+            seen = notebook.observations
+            for observed in seen.faults where !fetched.contains(observed.report.id) {
+                let report: FaultReport = observed.report
+                guard !notebook.isResting(report.holder), tried.insert(observed).inserted else { continue }
+                do throws(TestnetError) {
+                    let proof: ProofCheck? = try await read(report)
+                    if proof != nil { fetched.insert(report.id) }
+                    tell(&seen) { if let proof { $0.tell(proof) } else { $0.droppedProofs.insert(report.id) } }
+                } catch {
+                    failures.append((report.id, "cannot read proof \(report.id.short) from \(report.holder): \(error)"))
+                }
             }
         }
+        // A failure matters only if no other node has returned the proof.
+        for failure in failures where !fetched.contains(failure.id) { tell(&seen) { $0.trouble(failure.text) } }
+        return seen
+    }
+
+    /// Changes the notebook, and the copy of it that is being checked.
+    private func tell(_ seen: inout Observations, _ change: (inout Observations) -> Void) {
+        notebook.tell(change)
+        change(&seen)
     }
 
     /// The proof must show what the node has reported, because a culprit may have passed that on.

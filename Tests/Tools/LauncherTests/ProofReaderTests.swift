@@ -11,9 +11,10 @@ import Testing
 @testable import NodeAPI
 
 struct `The proofs of a run` {
-    @Test
-    func `are read of faults, too, that are seen while others are read`() async throws {
-        let faults = [UInt8(1), 2, 3].map { Hash32(Bytes(repeating: $0, count: 32)) }
+    /// Each read brings another fault, as with a repeating injection on a busy machine.
+    @Test(arguments: [UInt8(3), 100])
+    func `include those of faults that are seen meanwhile, up to a limit`(count: UInt8) async throws {
+        let faults = (1...count).map { Hash32(Bytes(repeating: $0, count: 32)) }
         let notebook = LabNotebook(nodes: [])
         @Sendable func see(_ id: Hash32) {
             notebook.tell { seen in
@@ -44,7 +45,8 @@ struct `The proofs of a run` {
             )
         }.run()
         #expect(seen.troubles.isEmpty && seen.proofs.allSatisfy { $0.refusal == nil && $0.byteCount == 1 })
-        #expect(seen.faults.map(\.report.id) == faults && seen.proofs.map(\.id) == faults)
+        let read = Array(faults.prefix(3))
+        #expect(seen.faults.map(\.report.id) == read && seen.proofs.map(\.id) == read)
         try await server.stop()
     }
 }
