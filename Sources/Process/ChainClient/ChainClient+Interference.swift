@@ -11,11 +11,11 @@ extension ChainClient {
     private static let surveyTimeout: Duration = .seconds(2)
 
     /// Throws if the chain has an invalid block or a fork, and if no node responds.
+    ///
+    /// It is for commands that only read. `Submissions` checks the chains of an action.
     public static func requireSoundChain(at nodes: [RPCAddress]) async throws(ChainError) {
         guard try await haltVerdict(at: nodes, within: surveyTimeout).get() else { return }
-        throw .failed(
-            "the council has sealed an invalid block, so results on this chain cannot be trusted",
-            reason: String(InclusionObstacle.haltAdvice.dropLast()))
+        throw .unsoundChain
     }
 
     /// Whether the chain has an invalid block or a fork. False does not show that it is sound.
@@ -88,4 +88,10 @@ extension ChainClient {
             return error.description
         }
     }
+}
+
+extension ChainError {
+    static let unsoundChain: ChainError = .failed(
+        "the council has sealed an invalid block, so results on this chain cannot be trusted",
+        reason: String(InclusionObstacle.haltAdvice.dropLast()))
 }

@@ -135,7 +135,7 @@ extension ChainClient: ChainView {
     public func submit(_ transaction: Transaction) async throws(ChainError) {
         let call = EthAPI.sendRawTransaction(transaction.envelope).raw
         let hash: String = transaction.hash.hex
-        Submissions.involve(addresses)
+        try await Submissions.involve(addresses)
         let isNew: Bool = Submissions.record(
             hash, advice: "Look for the receipt of transaction \(hash) on chain \(chainID).")
         do throws(ChainError) {

@@ -122,7 +122,7 @@ public final class ChainClient: Sendable {
     /// The same, followed by the results of reads from that very node. Another node may not show the effect yet.
     public func requestOnce(_ call: RawRequest, thenRead reads: [RawRequest]) async throws(ChainError) -> [JSONValue] {
         let node = try await nodes.furthestAhead()
-        Submissions.involve(addresses)
+        try await Submissions.involve(addresses)
         let isNew: Bool = Submissions.record(
             call.method, advice: "See in `firetower status` whether \(call.method) takes effect.")
         let result: JSONValue

@@ -1,3 +1,4 @@
+package import ChainAccess
 import Synchronization
 
 /// What this process has sent that may take effect, or has taken effect.
@@ -12,6 +13,7 @@ package enum Submissions {
     }
 
     private struct State {
+        let repairsChain: Bool
         var entries: [(number: Int, entry: Entry)] = []
         var count: Int = 0
         /// The latest entry that `entriesMax` has pushed out. It can no longer be retracted.
@@ -24,18 +26,27 @@ package enum Submissions {
     private static let chainsMax: Int = 64
     private static let entriesMax: Int = 1_024
 
-    package static func begin() { state.withLock { $0 = State() } }
+    package static func begin(repairsChain: Bool = false) { state.withLock { $0 = State(repairsChain: repairsChain) } }
 
     /// Nil if nothing that was sent can have an effect.
     package static var outstanding: Entry? {
         state.withLock { state in (state?.entries.last?.entry ?? state?.evicted).map { state?.label ?? $0 } }
     }
 
-    /// The nodes of each chain on which something was to take effect.
-    package static var chains: [[RPCAddress]] { change { $0.chains } ?? [] }
-
-    package static func involve(_ nodes: [RPCAddress]) {
+    /// Call it before anything is sent to a chain, or to a service that acts on it.
+    ///
+    /// - Throws: If the chain has an invalid block or a fork, unless the command repairs that.
+    package static func involve(_ nodes: [RPCAddress]) async throws(ChainError) {
+        guard let state = change({ $0 }), !state.chains.contains(nodes) else { return }
+        // If no node responds, the request itself fails and names the cause.
+        if !state.repairsChain, await ChainClient.hasHalted(at: nodes) { throw .unsoundChain }
         change { if $0.chains.count < chainsMax, !$0.chains.contains(nodes) { $0.chains.append(nodes) } }
+    }
+
+    /// Call it before reporting a result. The signers of an invalid block keep answering, on a branch that a recovery
+    /// will discard.
+    package static func confirmInvolvedChains() async throws(ChainError) {
+        for nodes in change({ $0.chains }) ?? [] { try await ChainClient.requireSoundChain(at: nodes) }
     }
 
     /// Call it before sending.

@@ -44,7 +44,6 @@ struct FundCommand: ActionCommand, ResultCommand {
             if entry.chains.contains(network.record.chainID) { return .object(fields) }
         }
         try network.requireReachableNodes()
-        try await ChainClient.requireSoundChain(at: network.chainClient().addresses)
         try await labelSubmissions(for: address, on: network.chainClient())
         let balance = try await interruptible { () throws(TestnetError) in try await network.fund(address, with: peb) }
         say("\(address) has \(balance.formattedKLAY)\(entry == nil ? "" : " on the root chain")")

@@ -42,7 +42,6 @@ struct MineCommand: ActionCommand, ResultCommand {
         }
         try network.requireReachableNodes()
         let chain: ChainClient = network.chainClient()
-        try await ChainClient.requireSoundChain(at: chain.addresses)
         let batch: UInt64 = try await batchSize(on: chain, under: rules)
         let goal: Height = try await chain.height() + blocks
         Submissions.label(

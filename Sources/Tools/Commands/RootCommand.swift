@@ -123,7 +123,7 @@ package struct RootCommand: AsyncParsableCommand {
         let isCheck: Bool = (command as? any CheckCommand)?.isCheck == true
         let isAction: Bool = command is any ActionCommand
         if isAction {
-            Submissions.begin()
+            Submissions.begin(repairsChain: command is RecoverCommand || command is RollbackCommand)
             ActionOutput.begin()
         }
         var verdict: Verdict = .yes
@@ -140,8 +140,7 @@ package struct RootCommand: AsyncParsableCommand {
             verdict = try Self.verdict(after: error, isCheck: isCheck)
         }
         if isAction, verdict.kind == .yes || (verdict.kind == .no && isCheck) {
-            // The signers of an invalid block keep answering, on a branch that a recovery will discard.
-            do { for nodes in Submissions.chains { try await ChainClient.requireSoundChain(at: nodes) } } catch {
+            do { try await Submissions.confirmInvolvedChains() } catch {
                 verdict = try Self.verdict(after: error, isCheck: isCheck)
             }
         }

@@ -94,11 +94,6 @@ extension ServiceFleet {
         return reports
     }
 
-    /// What the chain shows does not count once it has sealed an invalid block.
-    package func requireSoundChain() async throws {
-        try await ChainClient.requireSoundChain(at: view.chainClient().addresses)
-    }
-
     /// Refuses the reset of a child chain while the feature's contract holds KLAY there or on a descendant. The reset
     /// would withdraw what the services need for gas, and could not withdraw what the contract holds.
     ///

@@ -23,7 +23,7 @@ package struct ServiceOptions: ParsableArguments {
     package func open<Fleet: ServiceFleet>() async throws -> Fleet {
         let network: LocalNetwork = try folder.network()
         let view: any NetworkView = try await network.observed()
-        Submissions.involve(view.chainClient().addresses)
+        try await Submissions.involve(view.chainClient().addresses)
         return Fleet(
             network: network, executable: try ThisProgram.path(), supervised: view.launched == nil ? view : nil)
     }

@@ -112,15 +112,12 @@ struct BridgeClient: Sendable {
 
     func requireWorkingLink() async throws(ChainError) {
         if let reason = try await brokenLink() { throw .failed("the bridge cannot be used", reason: reason) }
-        try await requireSoundChains()
+        for nodes in nodesOfBothChains { try await Submissions.involve(nodes) }
     }
 
-    /// - Throws: If either chain has sealed an invalid block.
-    func requireSoundChains() async throws(ChainError) {
-        for side in [parent, child] {
-            let nodes = side.network.record.nodes.filter { side.network.presence(of: $0) != .stopped }.map(
-                side.network.address)
-            try await ChainClient.requireSoundChain(at: nodes)
+    var nodesOfBothChains: [[RPCAddress]] {
+        [parent, child].map { side in
+            side.network.record.nodes.filter { side.network.presence(of: $0) != .stopped }.map(side.network.address)
         }
     }
 

@@ -153,7 +153,6 @@ struct BridgeSendCommand: ActionCommand, VerdictCommand {
             output.json(of: transfer, problem: problem), output.result(of: transfer, problem: problem)
         )
         if case .delivered = transfer.state {
-            try await bridge.requireSoundChains()
             if options.json { sayJSON(document) } else { say(text) }
             return .yes
         }

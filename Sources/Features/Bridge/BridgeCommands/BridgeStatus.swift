@@ -1,5 +1,6 @@
 import ABI
 import ChainAccess
+import ChainClient
 import ChildChainAgents
 import ChildChainCommands
 import Launcher
@@ -58,7 +59,7 @@ extension BridgeClient {
     private func problem() async throws(ChainError) -> String? {
         if let reason = try await brokenLink() { return reason }
         do throws(ChainError) {
-            try await requireSoundChains()
+            for nodes in nodesOfBothChains { try await ChainClient.requireSoundChain(at: nodes) }
         } catch {
             return error.description
         }

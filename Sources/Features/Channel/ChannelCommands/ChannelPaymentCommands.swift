@@ -23,8 +23,7 @@ struct ChannelEnds: ParsableArguments {
 
     /// Makes a request about the channel, and returns the partner as the node names it.
     func request(_ call: RouteCall<ChannelReport?>, in fleet: ChannelFleet) async throws -> String {
-        try await fleet.requireSoundChain()
-        return try await fleet.client(node).request(call)?.partner ?? partner
+        try await fleet.client(node).request(call)?.partner ?? partner
     }
 }
 
@@ -194,7 +193,6 @@ struct ChannelPayCommand: ActionCommand, VerdictCommand {
         let id: UInt64 = request.begin()
         if isInvoice { Submissions.label(target, advice: "Repeat the command to learn it.") }
         let fleet: ChannelFleet = try await options.fleet()
-        try await fleet.requireSoundChain()
         let payment: PaymentReport = try await fleet.client(node).request(
             ChannelAPI.pay(amount.map { .amount($0.peb, to: target, id: id) } ?? .invoice(target)))
         guard payment.status != .pending else {

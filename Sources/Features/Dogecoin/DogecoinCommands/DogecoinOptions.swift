@@ -40,9 +40,7 @@ extension NetworkOptions {
         let chain: ChainClient = network.chainClient()
         try await ChainClient.requireSoundChain(at: chain.addresses)
         try await chain.requireCourt()
-        let value: Value = try await work(chain, network)
-        try await ChainClient.requireSoundChain(at: chain.addresses)
-        return value
+        return try await work(chain, network)
     }
 }
 

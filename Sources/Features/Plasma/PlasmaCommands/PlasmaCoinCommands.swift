@@ -140,7 +140,6 @@ struct CoinSelection: ParsableArguments {
 
     /// - Parameter statuses: What `--all` includes.
     func resolve(in fleet: PlasmaFleet, statuses: [CoinStatus]) async throws -> [CoinReport] {
-        try await fleet.requireSoundChain()
         guard all else { return try await fleet.coins(coins, of: wallet) }
         let held = try await fleet.coins(of: wallet)
         for coin in held

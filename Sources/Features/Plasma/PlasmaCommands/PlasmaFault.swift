@@ -220,7 +220,7 @@ struct PlasmaFaultRun {
             $0.exit == nil && $0.status != .exiting && $0.status != .pending
         }
         _ = try await arm(.none)
-        try await fleet.requireSoundChain()
+        try await ChainClient.requireSoundChain(at: fleet.view.chainClient().addresses)
         return try await outcome(notice)
     }
 

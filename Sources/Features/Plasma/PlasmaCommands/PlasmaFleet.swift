@@ -49,7 +49,6 @@ struct PlasmaFleet: ServiceFleet {
     /// Starts all nodes. The first time, it creates the operator, alice and bob, and deploys the contract.
     func up(period: UInt64) async throws {
         try requireRunningNetwork()
-        try await requireSoundChain()
         try await creating {
             for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
                 try create(name, period: period)
@@ -115,7 +114,6 @@ struct PlasmaFleet: ServiceFleet {
             }
             throw error
         }
-        try await requireSoundChain()
         return found
     }
 
@@ -123,7 +121,6 @@ struct PlasmaFleet: ServiceFleet {
     func deposit(_ amount: UInt256, coins count: Int = 1, into name: String, id: UInt64? = nil) async throws
         -> [CoinReport]
     {
-        try await requireSoundChain()
         let ids = try await wallet(name).request(WalletAPI.deposit((amount: amount, coins: count, id: id)))
         return try await waitForCoins(ids, of: name, "to be deposited") { $0.status != .pending }
     }
@@ -152,7 +149,6 @@ struct PlasmaFleet: ServiceFleet {
                 "\(target) has no wallet, so it could not use the coins",
                 reason: "create one with \(command("add NAME"))")
         }
-        try await requireSoundChain()
         guard try await client(Self.operatorName).request(OperatorAPI.status()).isReady else {
             throw TestnetError.operation("the operator accepts no transfers", reason: "see \(command("status"))")
         }
