@@ -58,7 +58,8 @@ class DrawnScenario:
 
     @property
     def file(self) -> dict[str, Any]:
-        pace = {"blockTime": "500ms", "blockReward": 0} if self.seed == LARGE_SEED else {"blockTime": "200ms"}
+        # Without a reward, no voter waits for its turn to earn the fee. Faster blocks would keep two cores busy.
+        pace = {"blockTime": "3s", "blockReward": 0} if self.seed == LARGE_SEED else {"blockTime": "200ms"}
         return {"name": f"seed-{self.seed}", "summary": "A drawn scenario.", "seed": self.seed, "validators": self.size,
                 "timeout": "400s", **pace, "steps": self.steps}
 
