@@ -4,6 +4,7 @@ import Configuration
 import Governance
 import Incidents
 import JSON
+import Lab
 import Launcher
 import Primitives
 
@@ -69,6 +70,11 @@ struct VoteCommand: ActionCommand, ResultCommand {
             preconditionFailure("`validate` has checked them")
         }
         let network: any NetworkView = try await options.open()
+        guard try !known.needsEconomy || network.rules().economy != nil else {
+            throw TestnetError.operation(
+                "the council cannot vote on \(known.name)",
+                reason: "this chain was created without an economy (`up --economy`)")
+        }
         let first: Height = try await interruptible { () throws(TestnetError) in
             try await network.vote(on: known, for: values, from: height?.wish)
         }

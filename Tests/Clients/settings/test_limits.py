@@ -103,6 +103,11 @@ class LikeGeth(SixNodes):
                 self.vote(name, inside)
                 self.assertEqual(self.status(self.send(to=STRANGER)), 1)
 
+    def test_a_vote_on_a_parameter_of_the_economy_names_the_missing_option(self):
+        process = self.network.start("vote", "reward.minimumstake", 5)
+        self.assertIn("--economy", process.communicate()[1])
+        self.assertEqual(process.returncode, 1)
+
     def test_a_transaction_above_a_lowered_gas_limit_causes_no_blocks(self):
         self.rpc("evm_setAutomine", False)
         waiting = self.send(to=STRANGER, gas=hex(1_000_001))
