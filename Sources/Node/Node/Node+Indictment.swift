@@ -63,11 +63,18 @@ extension Node {
         note(.blockRefused(height: height, why: "cannot build a fault proof against the signers of \(block)"))
     }
 
-    /// A certificate needs only a quorum, so other validators may have committed to the invalid block too.
     mutating func accuseFurtherSealers() {
+        if let proof = proofAgainstFurtherSealers { verifyOwn(proof) }
+    }
+
+    /// Whether a commit to the invalid block has arrived, and this node has yet to prove it.
+    var hasUnaccusedSealers: Bool { proofAgainstFurtherSealers.map { !ranger.desk.hasJudged($0.id) } ?? false }
+
+    /// A certificate needs only a quorum, so other validators may have committed to the invalid block too.
+    private var proofAgainstFurtherSealers: FaultProof? {
         guard let stop = ranger.frozen, let proof = proofQueue.published[stop.fault],
             let known = proof.sealedHeader?.certificate
-        else { return }
+        else { return nil }
         let commit: Vote = .commit(height: known.height, round: known.round, block: known.block)
         let further: [Seal] = ranger.archive.votes(at: known.height).filter {
             $0.vote == commit && !known.signers.contains($0.validator)
@@ -78,10 +85,9 @@ extension Node {
         }
         guard seals.count > known.seals.count,
             !ranger.desk.hasConvictedSealers(of: known.block, in: proof.recovery, including: seals.map(\.validator))
-        else { return }
-        verifyOwn(
-            proof.accusing(
-                .sealed(CommitCertificate(height: known.height, round: known.round, block: known.block, seals: seals))))
+        else { return nil }
+        return proof.accusing(
+            .sealed(CommitCertificate(height: known.height, round: known.round, block: known.block, seals: seals)))
     }
 
     /// Gives a peer the access list of a sealed block, once, or says at once that it is not here.

@@ -10,6 +10,7 @@ extension Node {
     /// The proposals and proofs that this node is still checking.
     public var pendingEvidenceCount: Int {
         suspects.count(through: tail.height) + ranger.desk.verifyingCount + forks.searches.count
+            + (hasUnaccusedSealers ? 1 : 0)
     }
 
     mutating func suspect(_ proposal: Proposal, from number: PeerNumber?) {

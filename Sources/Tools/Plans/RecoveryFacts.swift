@@ -45,7 +45,8 @@ package struct RecoveryFacts: Sendable {
 
     /// Whether waiting would add no proof that the request needs. A node halts before it has built its proof.
     package func isComplete(for request: RecoveryRequest) -> Bool {
-        !diagnosis.isProvingFork && (request.keepsValidators || ChainFault(self)?.unproven.isEmpty != false)
+        guard !diagnosis.isProvingFork else { return false }
+        return request.keepsValidators || !diagnosis.isProvingSigners && ChainFault(self)?.unproven.isEmpty != false
     }
 
     /// The open proofs against a block, whether or not they show that it was sealed.

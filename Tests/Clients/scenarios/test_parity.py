@@ -66,6 +66,16 @@ class Sample(WithRunners):
         scenario = {"name": "accepted", "summary": "Only its first step is refused.", "validators": 1, "rangers": 1, "blockTime": "100ms"}
         self.expect([SIMULATOR, PROCESSES], scenario | {"steps": steps}, {"refusedSteps": [0], "council": ["cn1"]}, code=1)
 
+    def test_a_recovery_waits_for_the_proof_against_a_signer_beyond_the_quorum(self) -> None:
+        flagged = {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "15s"}
+        inject = {"do": "inject", "fault": "hidden-mint", "colluders": 4, "expect": [flagged]}
+        recover = {"do": "recover", "refused": True}
+        # Over slow links, the commit of cn4 reaches the ranger after its first proof, and before its next maintenance.
+        late = [{"height": 2, "do": "delay", "links": "cn4", "by": "30ms"}, inject, recover | {"after": "100ms"}]
+        for name, steps in ("early-commit", [inject | {"height": 2}, recover]), ("late-commit", late):
+            scenario = {"name": name, "summary": "No validator would be left.", "rangers": 1, "blockTime": "200ms", "steps": steps}
+            self.expect([SIMULATOR], scenario, {"refusedSteps": [len(steps) - 1], "council": ["cn1", "cn2", "cn3", "cn4"]})
+
 
 class AllSeeds(WithRunners):
     def test_both_runners_agree(self) -> None:

@@ -18,6 +18,13 @@ extension Diagnosis {
         stop == nil && fork == nil && uncomparedNodes.allSatisfy { $0.process == .lost }
     }
 
+    /// Whether nodes are still proving who has signed an invalid block. The first proof may name only a quorum.
+    package var isProvingSigners: Bool {
+        guard let report = stop?.report, report.cause == .invalidBlock else { return false }
+        return report.fault == nil
+            || current.contains { ($0.isRanger || $0.status?.stopped != nil) && $0.status?.pendingEvidence != 0 }
+    }
+
     /// Whether nodes are still finding a fork or its signers, so that a recovery might keep a guilty validator.
     package var isProvingFork: Bool {
         if branches != nil, linkRemedy == nil { return true }
