@@ -67,6 +67,8 @@ extension Host {
             ignoredFault.map { StopReport($0, head: node.tail.height) }, wallClockMilliseconds
         )
         report.disturbances.insert(contentsOf: linkDisturbances, at: 0)
+        report.hasTwins = hasTwins
+        report.uncomparedNodes = uncomparedNodes(except: [])
         return report
     }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainAccess
 import ChainClient
 import Configuration
+import Coordination
 import FaultCatalog
 import FaultProofs
 import IncidentClient
@@ -116,7 +117,12 @@ struct FaultListCommand: CheckCommand {
             let (reports, network): ([FaultReport], any NetworkView) = (chain.reports, chain.network)
             if let child = chain.child { say("\nOn the child chain \(child):") }
             let injections: [InjectionOutcome] = reports.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
-            for line in Reports.faults(reports, of: injections, network) { say(line) }
+            let diagnosis: Diagnosis = await network.diagnosis()
+            if diagnosis.branches == nil || !reports.isEmpty {
+                for line in Reports.faults(reports, of: injections, network) { say(line) }
+            }
+            if diagnosis.branches != nil { say(network.pastable(diagnosis.faultSentences.joined(separator: " "))) }
+            if let doubt = diagnosis.forkDoubt { say("A fork is not ruled out, because \(doubt).") }
             guard !reports.isEmpty else { continue }
             for line in Reports.droppedProofs(await NetworkStatus(of: network).nodes) { say(line) }
         }
@@ -240,6 +246,9 @@ struct FaultListCommand: CheckCommand {
             // An unexpected fault decides it, whatever the other chains have.
             if let gap, comparison.surplus.isEmpty { throw gap }
             for chain in chains where comparison.isMet { try await requireNothingNew(onDisksOf: chain) }
+            if comparison.isMet, let fork = await network.diagnosis().openFork {
+                throw TestnetError.operation("cannot check for faults", reason: fork.description.printable(atMost: 600))
+            }
             return (comparison, chains)
         }
     }

@@ -109,6 +109,27 @@ class Conflicts(ForkCase):
         wait_until("a proof about a round change", lambda: "E4" in [fault["rule"] for fault in self.network.json("faults")])
         self.assertEqual([self.network.exit_code("faults", "--expect", name) for name in ("fork", "none")], [0, 1])
 
+    def test_no_check_passes_until_a_fork_is_ruled_out(self):
+        self.start(rangers=1)
+        sides = [["cn1", "rn1"], ["cn2"]]
+        self.partition(sides)
+        self.assertEqual(self.network.exit_code("faults", "--expect", "none"), 2)
+        self.network.run("heal")
+        self.network.run("stop", "cn2")
+        self.assertEqual(self.network.exit_code("faults", "--expect", "none"), 0)
+        self.network.run("start", "cn2")
+
+        fork = self.fork(sides)
+        self.assertIn(f"height {fork.height}", self.network.run("faults"))
+        self.network.run("stop", "cn2")
+        self.network.run("heal")
+        self.assert_fails("rollback 0", 1, "cn2")
+        self.assert_fails("faults --expect none", 2, "cn2")
+        [chain] = [check for check in self.nodes["rn1"]("council_health")["checks"] if check["name"] == "chain"]
+        self.assertIn("cn2", chain["inconclusive"])
+        self.network.run("start", "cn2")
+        self.assertEqual(self.network.exit_code("faults", "--expect", "fork", "--wait", "15s"), 0)
+
 
 class Refusals(ForkCase):
     def assert_refused(self, reason, *options):

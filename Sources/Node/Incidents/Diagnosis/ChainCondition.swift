@@ -1,3 +1,4 @@
+import Coordination
 package import Health
 package import Primitives
 
@@ -66,10 +67,13 @@ extension Diagnosis {
         let rangers: [Survey.Node] = survey.nodes.filter(\.isRanger)
         let rangerCheck: HealthCheck = check(HealthCheck.rangers, inconclusive: gap(in: rangers))
         return [
-            check(HealthCheck.chain, inconclusive: gap(in: survey.nodes)),
+            check(HealthCheck.chain, inconclusive: gap(in: survey.nodes) ?? forkDoubt),
             check(HealthCheck.nodes, inconclusive: gap(in: survey.nodes) ?? outdated),
         ] + (rangers.isEmpty && rangerCheck.findings.isEmpty && rangerCheck.inconclusive == nil ? [] : [rangerCheck])
     }
+
+    /// Why a fork is not ruled out, unless a finding shows one.
+    package var forkDoubt: String? { branches == nil ? openFork?.description.printable(atMost: 600) : nil }
 
     /// Why these nodes could not all be checked, unless a problem says so.
     private func gap(in nodes: [Survey.Node]) -> String? {

@@ -1,3 +1,4 @@
+package import Coordination
 import Primitives
 import Ranger
 
@@ -16,6 +17,14 @@ extension Diagnosis {
     /// Whether every node was compared, and all are on one branch. One that is down may hold the only copy of another.
     package var excludesFork: Bool {
         stop == nil && fork == nil && uncomparedNodes.allSatisfy { $0.process == .lost }
+    }
+
+    /// A fork that is neither proven nor ruled out. The nodes refuse snapshots and rollbacks meanwhile.
+    package var openFork: OpenFork? {
+        let statuses: [WatchReport] = stop?.report.cause == .fork ? [] : current.compactMap(\.status)
+        return OpenFork(
+            hasTwins: statuses.contains(where: \.hasTwins), sides: branches?.sides ?? [],
+            uncompared: statuses.flatMap(\.uncomparedNodes).distinct)
     }
 
     /// Whether nodes are still proving who has signed an invalid block. The first proof may name only a quorum.

@@ -113,7 +113,7 @@ extension Diagnosis {
         return reason.printable(atMost: 600) + (stall.isPartitioned ? "; \(linkAdvice)" : "")
     }
 
-    private var faultSentences: [String] {
+    package var faultSentences: [String] {
         if let finding = fault?.health(summary: ""), branches != nil {
             return ["The chain has forked: \(finding.message).", finding.advice ?? ""]
         }

@@ -36,6 +36,9 @@ public struct WatchReport: Sendable {
     package var tokenFingerprint: Bytes = []
     package var ignoredFault: StopReport?
     package var refusals: [PeerRefusal] = []
+    package var hasTwins: Bool = false
+    /// The names of the nodes that are down, and have not been compared since twins ran.
+    package var uncomparedNodes: [String] = []
     /// For the node's own health check; it is not in the document.
     package var isFetchingBlobs: Bool = false
     /// The node's Unix time, including an injected skew. It is for the metrics, and is not in the document.

@@ -53,6 +53,10 @@ extension WatchReport: JSONDocument {
         fields.sparse(
             "refusals", \.refusals, .array(PeerRefusal.format),
             "The peers that have refused this node's last attempt to connect.")
+        fields.sparse("hasTwins", \.hasTwins, .bool, "Whether a partition runs colluders on both of its sides.")
+        fields.sparse(
+            "uncomparedNodes", \.uncomparedNodes, .array(.string),
+            "The nodes that are down, and may have a branch that twins have sealed.")
     }
 
     private static let disturbanceFormat: JSONFormat<ActiveDisturbance> = .object("Disturbance", blank: .init(.fault)) {
