@@ -1,4 +1,5 @@
 package import Chain
+import Coordination
 import Governance
 package import Incidents
 package import Primitives
@@ -24,7 +25,10 @@ package struct CouncilChange: Sendable {
     /// Why there is nothing to vote on, or nil. A command then succeeds, but a scenario's step fails.
     package let redundancy: String?
 
-    package init(_ request: Request, under rules: ChainRules, in diagnosis: Diagnosis) throws(PlanRefusal) {
+    /// - Parameter hasTwins: Whether a partition runs colluders on both of its sides.
+    package init(_ request: Request, under rules: ChainRules, hasTwins: Bool, in diagnosis: Diagnosis)
+        throws(PlanRefusal)
+    {
         let outlook: QuorumOutlook = .init(diagnosis, .reported)
         let others: [Survey.Node] = diagnosis.current.filter { !request.subjects.prefix(1).contains($0.address) }
         guard !others.isEmpty || Self.removesIdleRangers(request, in: diagnosis) else {
@@ -36,6 +40,10 @@ package struct CouncilChange: Sendable {
             return
         }
         try Self.requireSupport(for: request, under: rules)
+        // Only one side would seal the votes, which can itself fork the chain.
+        if let fork = OpenFork(hasTwins: hasTwins, sides: diagnosis.branches?.sides ?? []) {
+            throw PlanRefusal(fork.description)
+        }
         try Self.requireSoundChain(diagnosis)
         try outlook.check(request, under: rules)
         entry = outlook.bestEntry(among: others)?.name

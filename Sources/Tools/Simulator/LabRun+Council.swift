@@ -86,7 +86,7 @@ extension LabRun {
             }
         }
         do throws(PlanRefusal) {
-            let change: CouncilChange = try .init(request, under: rules, in: diagnosis)
+            let change: CouncilChange = try .init(request, under: rules, hasTwins: hasTwins, in: diagnosis)
             guard let entry = change.entry else { return change.redundancy }
             guard castVotes(for: motion, at: index(of: entry), until: scenario.patience) else {
                 return "it did not finish within the scenario's timeout"

@@ -16,9 +16,11 @@ extension LabRun {
         var keepsTransactions: Bool = false
     }
 
+    var hasTwins: Bool { !partition.colluders.isEmpty }
+
     var recoveryFacts: RecoveryFacts {
         var facts: RecoveryFacts = world.recoveryFacts(of: indices)
-        facts.hasTwins = !partition.colluders.isEmpty
+        facts.hasTwins = hasTwins
         return facts
     }
 

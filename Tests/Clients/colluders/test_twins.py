@@ -57,6 +57,21 @@ class Twins(ForkCase):
                     self.assertEqual(self.listed(), [])
 
 
+class Votes(ForkCase):
+    def test_they_are_refused_until_the_partition_has_ended(self):
+        self.start()
+        self.partition()
+        self.send("cn2", SIDES[1])
+        head = self.nodes["cn1"].head("number")
+        for line in "remove cn2", "add validator", "vote block.gaslimit 50000000":
+            self.assert_fails(line, 1, "heal")
+        self.assertEqual((self.nodes["cn1"].head("number"), len(self.nodes)), (head, 6))
+        self.network.run("heal")
+        self.network.wait()
+        self.network.run("remove", "cn2")
+        self.assertEqual(self.council(), ["cn1", *COLLUDERS])
+
+
 class Conflicts(ForkCase):
     def both(self, code):
         """The command's document, which each side's ranger must return too. Only commands print addresses with a checksum."""

@@ -8,6 +8,7 @@ import Testing
 /// Validators and the ranger rn1, all connected and at one height.
 private struct Surveyed {
     var survey: Survey
+    var hasTwins: Bool = false
 
     init(validators count: Int, observers: Int = 0, committee: Int = 22) {
         let names: [String] = (1...count + observers).map { "cn\($0)" } + ["rn1"]
@@ -60,12 +61,12 @@ private struct Surveyed {
         ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero, hasCouncilVotes: true, hasParameterVotes: true)
     }
 
-    func plan(_ request: CouncilChange.Request) throws -> CouncilChange {
-        try CouncilChange(request, under: rules, in: Diagnosis(survey))
+    func plan(_ request: CouncilChange.Request) throws(PlanRefusal) -> CouncilChange {
+        try CouncilChange(request, under: rules, hasTwins: hasTwins, in: Diagnosis(survey))
     }
 
     func refusal(_ request: CouncilChange.Request) -> PlanRefusal? {
-        do { _ = try CouncilChange(request, under: rules, in: Diagnosis(survey)) } catch { return error }
+        do { _ = try plan(request) } catch { return error }
         return nil
     }
 
@@ -99,6 +100,15 @@ struct CouncilChangeTests {
         #expect(four.cutting("cn4", from: ["cn1"]).refusal(remove("cn2")) != nil)
         #expect(four.disconnecting(["cn4"]).refusal(remove("cn2")) != nil)
         #expect(four.cutting("cn4").refusal(remove("cn4")) == nil)
+    }
+
+    @Test func `nothing is voted on while twins run`() {
+        var twins: Surveyed = four
+        twins.hasTwins = true
+        for request in [remove("cn2"), add("rn1"), .addLater, .set(.committeeSize, [4])] {
+            #expect(four.refusal(request) == nil && twins.refusal(request) != nil)
+        }
+        #expect(twins.refusal(remove("rn1")) == nil)
     }
 
     @Test func `a list is refused if one of its removals would be`() {

@@ -2,7 +2,6 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
-internal import Coordination
 internal import IncidentClient
 internal import Incidents
 package import Plans
@@ -12,7 +11,6 @@ internal import Waiting
 // Reads the facts for a `RecoveryPlan` from processes.
 extension NetworkRollback {
     private static let proofTimeout: Duration = .seconds(5)
-    private static let reportTimeout: Duration = .seconds(5)
 
     /// Waits a moment for proofs that the nodes are still building.
     ///
@@ -62,9 +60,7 @@ extension NetworkRollback {
 
     private func survey() async -> RecoveryFacts {
         var facts: RecoveryFacts = .init(await network.diagnosis())
-        let reports: [PositionReport] = await network.positionReports(
-            of: network.records(of: facts.diagnosis.current), timeout: Self.reportTimeout)
-        facts.hasTwins = reports.contains { $0.node?.hasTwins == true }
+        facts.hasTwins = await network.reportsTwins(among: facts.diagnosis.current)
         facts.isRelayed = network.launched == nil
         facts.follower = network.local?.follower
         return facts

@@ -1,3 +1,4 @@
+internal import Coordination
 internal import Incidents
 internal import Plans
 
@@ -14,4 +15,12 @@ extension NetworkView {
             throw .refused(complaint, reason: pastable(error.reason) + advice)
         }
     }
+
+    /// Whether one of these nodes is in a partition that runs colluders on both of its sides.
+    func reportsTwins(among nodes: [Survey.Node]) async -> Bool {
+        await positionReports(of: records(of: nodes), timeout: Self.twinsReportTimeout)
+            .contains { $0.node?.hasTwins == true }
+    }
+
+    private static var twinsReportTimeout: Duration { .seconds(5) }
 }

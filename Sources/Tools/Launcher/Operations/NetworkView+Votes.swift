@@ -49,9 +49,10 @@ extension NetworkView {
         while CouncilChange.isUnsettled(request, under: rules, in: diagnosis), await poll.next() {
             diagnosis = await self.diagnosis()
         }
+        let hasTwins: Bool = await reportsTwins(among: diagnosis.current)
         guard !Task.isCancelled else { throw .waitGivenUp }
         return try plan(from: diagnosis, orSay: complaint) { diagnosis throws(PlanRefusal) in
-            try CouncilChange(request, under: rules, in: diagnosis)
+            try CouncilChange(request, under: rules, hasTwins: hasTwins, in: diagnosis)
         }
     }
 
