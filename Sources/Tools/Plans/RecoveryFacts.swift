@@ -31,6 +31,8 @@ package struct RecoveryFacts: Sendable {
     package var proofs: [FaultReport] = []
     /// The leader's block at each of the `accusedHeights`.
     package var blocks: [Height: Hash32] = [:]
+    /// By node, the council after its head. After a fork, its status has the council after the last common block.
+    package var headCouncils: [Address: [Address]] = [:]
     /// Whether a partition runs colluders on both of its sides.
     package var hasTwins: Bool = false
     /// A child chain or a service, which acts on this chain's blocks outside of it.

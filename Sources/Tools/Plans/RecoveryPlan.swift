@@ -59,6 +59,7 @@ package struct RecoveryPlan: Sendable {
         if let fault {
             common = fault.lastGood
             removed = try Self.leavingValidators(after: fault, request, facts)
+            try checkRemainingCouncil(after: fault, request, facts)
         } else {
             // The signers of an invalid block keep it, and the honest nodes may be the lost ones.
             let invalid: Height? = facts.accusations.filter { facts.blocks[$0.height] == $0.block }.map(\.height).min()
@@ -149,18 +150,42 @@ package struct RecoveryPlan: Sendable {
     {
         let lost: [Address] = facts.ordered(request.lost)
         guard !request.keepsValidators else { return lost }
-        let without: String = lost.isEmpty ? "" : " --without \(facts.names(of: lost).joined(separator: ","))"
-        let alternative: String = "run `firetower recover --keep-validators\(without)` to keep the signers"
         guard fault.unproven.isEmpty else {
             throw PlanRefusal(
-                "no proof convicts \(facts.names(of: fault.unproven).enumeration); ask through another node, or \(alternative)"
-            )
+                "no proof convicts \(facts.names(of: fault.unproven).enumeration); ask through another node, or "
+                    + adviceToKeepSigners(without: lost, facts))
         }
-        let leaving: [Address] = (fault.signers + lost).distinct
-        guard !fault.council.allSatisfy(leaving.contains) else {
-            throw PlanRefusal("no validator would be left in the council; \(alternative)")
-        }
-        return leaving
+        return (fault.signers + lost).distinct
+    }
+
+    /// A council that is empty, or whose keys are all lost, could neither seal a block nor be replaced. A validator that
+    /// has only stopped completes the recovery when it starts.
+    private func checkRemainingCouncil(after fault: ChainFault, _ request: RecoveryRequest, _ facts: RecoveryFacts)
+        throws(PlanRefusal)
+    {
+        // The votes on a kept branch stay in force.
+        let keeper: Survey.Node? = diagnosis.current.first { $0.name == branch?.node }
+        let council: [Address] = keeper.flatMap { facts.headCouncils[$0.address] } ?? fault.council
+        let rest: [Address] = council.filter { !removed.contains($0) }
+        let gone: [Address] = diagnosis.survey.nodes.filter {
+            rest.contains($0.address) && $0.process == .lost && diagnosis.reach(of: $0) == .absent
+        }.map(\.address)
+        guard rest.allSatisfy(gone.contains) else { return }
+        let lost: [Address] = facts.ordered(request.lost + gone)
+        let reason: String =
+            gone.isEmpty
+            ? "no validator would be left in the council"
+            : "the council would have only \(facts.names(of: gone).enumeration), whose files are gone"
+        guard !council.allSatisfy(lost.contains) else { throw PlanRefusal(reason) }
+        throw PlanRefusal("\(reason); \(Self.adviceToKeepSigners(without: lost, preferring: branch?.node, facts))")
+    }
+
+    private static func adviceToKeepSigners(
+        without lost: [Address], preferring node: String? = nil, _ facts: RecoveryFacts
+    ) -> String {
+        let without: String = lost.isEmpty ? "" : " --without \(facts.names(of: lost).joined(separator: ","))"
+        let prefer: String = node.map { " --prefer \($0)" } ?? ""
+        return "run `firetower recover --keep-validators\(without)\(prefer)` to keep the signers"
     }
 
     /// Without a fault, validators are removed only if the chain has stalled, and the others then have a quorum.

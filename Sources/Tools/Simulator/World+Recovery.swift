@@ -11,6 +11,9 @@ extension World {
         let diagnosis: Diagnosis = diagnosis(of: indices)
         var facts: RecoveryFacts = .init(diagnosis)
         facts.proofs = indices.filter { diagnosis.isCurrent(name($0)) }.flatMap(faultReports)
+        for node in indices.compactMap({ machines[$0].node }) {
+            facts.headCouncils[node.address] = node.council(at: node.tail.height + 1).members.map(\.address)
+        }
         guard let leader = indices.first(where: { name($0) == diagnosis.leader?.name }) else { return facts }
         for height in facts.accusedHeights { facts.blocks[height] = machines[leader].disk.blocks.hash(at: height) }
         return facts

@@ -56,6 +56,19 @@ class Branches(Recovery):
         for name, rpc in self.nodes.items():
             self.assertEqual([balance(rpc, account) for account in CHEATED], [1, 0], name)
 
+    def test_a_validator_of_the_kept_branch_must_remain(self):
+        self.start()
+        for member in self.nodes["cn1"]("council_members")["members"]:
+            self.network.run("fund", member["rewardAddress"], "10")
+        self.fork()
+        [leaving] = [address for address, name in self.network.names.items() if name == "cn2"]
+        for name in "cn1", *COLLUDERS:
+            self.nodes[name]("istanbul_propose", leaving, False)
+        wait_until("a council without cn2", lambda: self.council() == ["cn1", *COLLUDERS])
+        self.heal()
+        for node, code in ("cn1", 1), ("rn2", 0):
+            self.assertEqual(self.network.exit_code("recover", "--prefer", node, "--without", "cn1", "--dry-run"), code, node)
+
     def test_no_branch_is_kept_after_an_invalid_block(self):
         self.start()
         fork = self.fork()

@@ -121,6 +121,16 @@ class Quorum(Case):
         self.assertEqual((result["height"], sorted(result["removed"])), (injected["height"] - 1, sorted(lost)))
         self.assert_moves()
 
+    def test_a_recovery_does_not_leave_the_chain_to_a_lost_validator(self):
+        self.start(validators=4, rangers=1)
+        self.network.run("inject", "hidden-mint", "--colluders", "cn1,cn2,cn3", "--wait", "60s")
+        self.network.run("kill", "cn4")
+        shutil.rmtree(self.network.folder / "cn4")
+        self.said("recover", "--dry-run", code=1)
+        self.follow(self.said("recover", code=1), "recover")
+        self.assert_moves(self.network.clients[-1])
+        self.assertEqual(self.council_size(), 3)
+
     def test_a_lost_directory_stops_no_command_halfway(self):
         self.start(validators=4, rangers=1)
         self.network.run("kill", "cn1")

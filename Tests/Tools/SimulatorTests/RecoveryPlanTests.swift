@@ -131,6 +131,23 @@ struct RecoveryPlanTests {
         #expect(plan?.common == 9 && plan?.coordinators == ["rn2"])
     }
 
+    @Test func `a validator of the kept branch must remain`() {
+        var sample: Sample = .init(Sample.fork)
+        sample.adjust = { $0.headCouncils[Sample.all[4]] = [Sample.all[0], Sample.all[2], Sample.all[3]] }
+        #expect(sample.outcome(without: [0], prefer: "rn1") == "refused")
+        #expect(sample.outcome(without: [0], prefer: "rn2") == "12 cn3 cn4 cn1")
+        #expect(sample.outcome(keep: true, without: [0], prefer: "rn1") == "12 cn1")
+        #expect(sample.outcome(keep: true, without: [0, 2, 3], prefer: "rn1") == "refused")
+    }
+
+    @Test func `the last validator may have stopped, but must have its directory`() {
+        var sample: Sample = .init(Sample.invalid)
+        sample.stop([3])
+        #expect(sample.outcome() == "9 cn1 cn2 cn3")
+        sample.nodes[3].process = .lost
+        #expect(sample.outcome() == "refused" && sample.outcome(keep: true, without: [3]) == "9 cn4")
+    }
+
     @Test func `a branch is not kept without its node, or if a service may have acted on the other`() {
         let obstacles: [(inout Sample) -> Void] = [
             { $0.stop([5]) }, { $0.edit([5]) { $0.headHeight = 9 } }, { $0.edit([5]) { $0.condition.stopped = nil } },

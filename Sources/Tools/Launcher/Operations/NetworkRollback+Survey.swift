@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+internal import Coordination
 internal import IncidentClient
 internal import Incidents
 package import Plans
@@ -60,7 +61,9 @@ extension NetworkRollback {
 
     private func survey() async -> RecoveryFacts {
         var facts: RecoveryFacts = .init(await network.diagnosis())
-        facts.hasTwins = await network.reportsTwins(among: facts.diagnosis.current)
+        let nodes: [NodeFacts] = await network.nodeFacts(in: facts.diagnosis)
+        facts.hasTwins = nodes.contains(where: \.hasTwins)
+        for node in nodes { facts.headCouncils[node.address] = node.council.members }
         facts.isRelayed = network.launched == nil
         facts.follower = network.local?.follower
         return facts

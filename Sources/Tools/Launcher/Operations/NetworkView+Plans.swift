@@ -16,11 +16,10 @@ extension NetworkView {
         }
     }
 
-    /// Whether one of these nodes is in a partition that runs colluders on both of its sides.
-    func reportsTwins(among nodes: [Survey.Node]) async -> Bool {
-        await positionReports(of: records(of: nodes), timeout: Self.twinsReportTimeout)
-            .contains { $0.node?.hasTwins == true }
+    /// What the nodes of the present era know besides their status. One that does not respond is left out.
+    func nodeFacts(in diagnosis: Diagnosis) async -> [NodeFacts] {
+        await positionReports(of: records(of: diagnosis.current), timeout: Self.factsTimeout).compactMap(\.node)
     }
 
-    private static var twinsReportTimeout: Duration { .seconds(5) }
+    private static var factsTimeout: Duration { .seconds(5) }
 }

@@ -1,5 +1,6 @@
 package import Chain
 internal import Configuration
+internal import Coordination
 package import Governance
 internal import Incidents
 internal import Plans
@@ -49,7 +50,7 @@ extension NetworkView {
         while CouncilChange.isUnsettled(request, under: rules, in: diagnosis), await poll.next() {
             diagnosis = await self.diagnosis()
         }
-        let hasTwins: Bool = await reportsTwins(among: diagnosis.current)
+        let hasTwins: Bool = await nodeFacts(in: diagnosis).contains(where: \.hasTwins)
         guard !Task.isCancelled else { throw .waitGivenUp }
         return try plan(from: diagnosis, orSay: complaint) { diagnosis throws(PlanRefusal) in
             try CouncilChange(request, under: rules, hasTwins: hasTwins, in: diagnosis)
