@@ -131,6 +131,19 @@ class Quorum(Case):
         self.assert_moves(self.network.clients[-1])
         self.assertEqual(self.council_size(), 3)
 
+    def test_a_base_fee_that_no_block_reward_pays_is_voted_down_again(self):
+        self.start(validators=4, rangers=0)
+        self.network.run("vote", "kip71.lowerboundbasefee", 10**24)
+        wait_until("the high base fee", lambda: self.rpc.head("baseFeePerGas") == 10**24)
+        self.network.run("vote", "kip71.lowerboundbasefee", 0)
+        wait_until("a lower base fee", lambda: self.rpc.head("baseFeePerGas") < 10**24)
+
+    def test_a_vote_that_nobody_can_pay_names_the_base_fee(self):
+        self.start(validators=1, rangers=0, development=False)
+        self.network.run("vote", "kip71.lowerboundbasefee", 10**24)
+        wait_until("the high base fee", lambda: self.rpc.head("baseFeePerGas") == 10**24)
+        self.assertIn(str(10**24), self.said("vote", "kip71.lowerboundbasefee", "0", code=1))
+
     def test_a_lost_directory_stops_no_command_halfway(self):
         self.start(validators=4, rangers=1)
         self.network.run("kill", "cn1")

@@ -24,14 +24,16 @@ struct Ballot: Sendable {
     private static let gas: Gas = 4_000_000
     /// A decision can raise the base fee at once. Votes that are still pending then must not stay in the pool, because
     /// nobody reprices them after the command has ended.
-    private static let fees = FeePolicy.withCap(atLeast: 500_000_000_000)
+    private static let feeCapMin: UInt256 = 500_000_000_000
+    private static let fees = FeePolicy.withCap(atLeast: feeCapMin)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
 
     /// Votes for `decision` with every key that is here, and returns once it is in force.
     ///
     /// A validator pays for its vote from its block rewards, and votes as soon as it has earned enough. If blocks pay no
-    /// reward, the development accounts pay. If there are no empty blocks to earn from, its account is funded.
+    /// reward, the development accounts pay. If there are no empty blocks to earn from, or the base fee is too high
+    /// for that, its account is funded.
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
     func decide(_ decision: CouncilDecision, within deadline: Duration = Self.timeout) async throws(TestnetError) {
@@ -120,10 +122,13 @@ struct Ballot: Sendable {
         }
         // KLAY for a voter that lives on another shard would never reach this one.
         let fees: FeePolicy = try network.isShard() ? .minimal : Self.fees
-        let cost = fees.offer(at: level, balance: .max).cap * UInt256(Self.gas)
+        let cap: UInt256 = fees.offer(at: level, balance: .max).cap
+        let cost: UInt256 = cap * UInt256(Self.gas)
         let able = zip(keys, balances).filter { $1 >= cost }.map(\.0)
         let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
-        if !poor.isEmpty, try isUnpaid() {
+        if cap > Self.feeCapMin {
+            if able.isEmpty { try await fund(poor, with: cost, for: decision, atBaseFee: level.baseFee) }
+        } else if !poor.isEmpty, try isUnpaid() {
             try await Submissions.preparing { () throws(TestnetError) in
                 try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) })
             }
@@ -152,6 +157,25 @@ struct Ballot: Sendable {
             }
         }
         return try await onChain { () throws(ChainError) in try await submit(call, by: accepted, fees: fees) }
+    }
+
+    /// For votes that cost more than block rewards may pay in time.
+    private func fund(
+        _ voters: [AccountKey], with cost: UInt256, for decision: CouncilDecision, atBaseFee baseFee: UInt256
+    ) async throws(TestnetError) {
+        for voter in voters {
+            do throws(TestnetError) {
+                _ = try await Submissions.preparing { () throws(TestnetError) in
+                    try await network.fund(voter.address, with: cost)
+                }
+            } catch {
+                guard !Task.isCancelled else { throw error }
+                throw .operation(
+                    decision.complaint,
+                    reason: "at a base fee of \(baseFee) peb, the voter \(voter.address) needs \(cost.formattedKLAY), "
+                        + "and could not be funded: \(error)")
+            }
+        }
     }
 
     private func submit(_ vote: ContractCall, by keys: [AccountKey], fees: FeePolicy) async throws(ChainError)
