@@ -51,6 +51,8 @@ extension ByzantineNode {
             self.fork = nil
         } else if isSealed, fork.cast.isTooFew {
             giveUpFork("the block was sealed before it had voted for a second one")
+        } else if isSealed, !fork.released.isEmpty, !fork.cast.secondHalf.contains(where: fork.isKeptApart) {
+            giveUpFork("the second group of honest validators missed the second block")
         } else if head >= fork.height + StagedFork.patience {
             giveUpFork("the second group of honest validators sealed no block within \(StagedFork.patience) blocks")
         } else if !isSealed, consensus.height == fork.height,
@@ -188,6 +190,12 @@ extension ByzantineNode {
     /// Whether `message` is kept from the node: it comes from beyond a partition, or a liar has other use for it.
     mutating func isKeptFromNode(_ message: Message, from number: PeerNumber) -> Bool {
         if let announcement = message.announcement { return isNoNews(announcement, from: number) }
+        // The votes for the second block are sent once, so a new connection never gets them.
+        if case .hello = message, let fork, node.tail.height >= fork.height, let sender = peer(number),
+            sender.hello == nil, fork.isKeptApart(sender.address)
+        {
+            release(sender.address)
+        }
         guard let signed = message.signedVote else { return false }
         let vote = signed.vote
         if let parted {
@@ -196,7 +204,10 @@ extension ByzantineNode {
         }
         guard let fork, vote.height >= fork.height else { return false }
         guard vote.height == fork.height else { return fork.isKeptApart(signed.validator) }
-        guard isGenuine(signed, in: fork), vote.round <= fork.cast.lastRound(from: fork.order.round) else {
+        guard isGenuine(signed, in: fork) else { return false }
+        guard vote.round <= fork.cast.lastRound(from: fork.order.round) else {
+            // The sender's partition has ended without a block.
+            if node.tail.height >= fork.height, fork.isKeptApart(signed.validator) { release(signed.validator) }
             return false
         }
         if collectSeal(signed) {
@@ -222,6 +233,12 @@ extension ByzantineNode {
         return fork.isKeptApart(signed.validator)
     }
 
+    /// Stops hiding the first branch from a validator of the second half.
+    private mutating func release(_ validator: Address) {
+        fork?.released.append(validator)
+        reviewFork()
+    }
+
     private func isGenuine(_ signed: SignedVote, in fork: StagedFork) -> Bool {
         let context = VotingContext(height: fork.height, committee: fork.committee, chain: node.consensus.context.chain)
         return (try? context.verified(signed, as: signed.vote.kind, scheme: node.scheme)) != nil
@@ -232,7 +249,13 @@ extension ByzantineNode {
     private mutating func isNoNews(_ news: BlockAnnouncement, from number: PeerNumber) -> Bool {
         guard let sender = peer(number)?.address else { return false }
         if let parted { return news.height >= parted.height && !parted.friends.contains(sender) }
-        guard let fork, news.height >= fork.height, news.block != fork.first else { return false }
+        guard let fork, news.height >= fork.height else { return false }
+        // The second branch has one block only, and a node that catches up announces only its last one.
+        if fork.isKeptApart(sender), news.height > fork.height || news.block == fork.first {
+            release(sender)
+            return false
+        }
+        guard news.block != fork.first, !fork.released.contains(sender) else { return false }
         // Rangers may have heard of it sooner than of the first.
         guard fork.cast.secondHalf.contains(sender) else { return news.height == fork.height }
         if news.height == fork.height, !fork.sealedBy.contains(sender) {

@@ -22,6 +22,8 @@ struct StagedFork: Sendable {
     var hasPledged = false
     /// Of the second half, those who have sealed.
     var sealedBy: [Address] = []
+    /// Of the second half, those who have missed the second block. The chain may need their votes before `patience` ends.
+    var released: [Address] = []
 
     /// Without a second half, its proposer collects the colluders' commits for the second block, and shows it to the rangers.
     var secondSeals: [Seal] = []
@@ -47,7 +49,7 @@ struct StagedFork: Sendable {
 
     /// Whether this validator must not hear of the first branch for now.
     func isKeptApart(_ validator: Address) -> Bool {
-        cast.secondHalf.contains(validator) && !sealedBy.contains(validator)
+        cast.secondHalf.contains(validator) && !sealedBy.contains(validator) && !released.contains(validator)
     }
 }
 
