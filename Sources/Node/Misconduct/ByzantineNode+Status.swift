@@ -18,6 +18,7 @@ extension ByzantineNode {
         )
         (report.headHash, report.headTime) = (node.tail.hash, node.tail.header.timestamp)
         (report.headAgeMilliseconds, report.activeHeight) = (node.millisecondsSinceHead, node.expectedHeight)
+        report.failingMilliseconds = node.failingMilliseconds
         let committee: Committee? = node.committee(at: report.servedHeight + 1)
         (report.committee, report.quorum) = (committee?.members.map(\.address) ?? [], committee?.quorum ?? 0)
         report.council = node.council(at: report.servedHeight + 1).members.map(\.address)

@@ -16,6 +16,7 @@ extension Node {
         let height = tail.height + 1
         if takesPart, !isSettled(height) {
             let wait = timeUntilDue()
+            time.firstRoundFailure = nil
             perform(consensus.begin(height, committee: ancestry.committee, patience: wait))
             emit(.setTimer(.blockDue, after: wait))
         }
@@ -62,7 +63,9 @@ extension Node {
                 emit(.persist(records))
             case .sign(let vote): emit(.sign(vote))
             case .send(let message): say(message)
-            case .startTimer(_, let after): emit(.setTimer(.round, after: after))
+            case .startTimer(let round, let after):
+                if round > 0, time.firstRoundFailure == nil { time.firstRoundFailure = time.now }
+                emit(.setTimer(.round, after: after))
             case .decide(let certificate): decide(certificate)
             case .report(let conflict): report(conflict)
             }

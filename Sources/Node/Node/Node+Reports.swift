@@ -79,6 +79,12 @@ extension Node {
         ranger.participation.hasWitnessed(tail.header.number) ? time.millisecondsSinceHead : nil
     }
 
+    /// The time since the first round of the next block failed. Nil until a second one has failed too.
+    package var failingMilliseconds: UInt64? {
+        guard takesPart, consensus.height == tail.height + 1, consensus.round > 1 else { return nil }
+        return time.firstRoundFailure.map { UInt64((time.now - $0).milliseconds) }
+    }
+
     /// All that a late sealed block says of its reads and writes, where this node has it.
     public func accessList(of block: Hash32) -> BlockAccessList? { investigations.accessList(of: block) }
 

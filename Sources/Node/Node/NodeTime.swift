@@ -14,6 +14,8 @@ struct NodeTime: Sendable {
     private var workPace = WorkPace()
     /// Whether the next block is scheduled later than the block time, because no transaction was pending.
     var isSkippingEmptyBlock: Bool = false
+    /// When this validator left round 0 of its present height, or resumed in a later round.
+    var firstRoundFailure: Duration?
 
     init(wallClockStart: UInt64) {
         epoch = Int64(clamping: wallClockStart)

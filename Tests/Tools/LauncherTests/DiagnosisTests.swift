@@ -228,6 +228,22 @@ struct DiagnosisTests {
         #expect(!sample.diagnosis.isLive && sample.diagnosis.head == 2)
     }
 
+    @Test(arguments: [ChainClock.Rhythm.configured, .onDemand, .byHand])
+    func `failing rounds stall a chain if they last, and the other validators are no quorum`(rhythm: ChainClock.Rhythm)
+    {
+        func isLive(failing nodes: [Int], milliseconds: UInt64, at height: Height = 12) -> Bool {
+            var sample: Sample = .init()
+            sample.edit { $0.clock.rhythm = rhythm }
+            sample.edit(nodes) { $0.failingMilliseconds = milliseconds }
+            sample.edit(nodes) { $0.headHeight = height }
+            return sample.diagnosis.isLive
+        }
+        #expect(!isLive(failing: [0, 1], milliseconds: 11_000))
+        #expect(isLive(failing: [0, 1], milliseconds: 9_000))
+        #expect(isLive(failing: [0], milliseconds: 11_000))
+        #expect(isLive(failing: [0, 1], milliseconds: 11_000, at: 11))
+    }
+
     private typealias AgeRow = (seconds: UInt64, change: @Sendable (inout WatchReport) -> Void, isLive: Bool)
     private static let ageRows: [AgeRow] = [
         (3_600, { _ in }, false), (3_600, { $0.clock.rhythm = .onDemand }, true),

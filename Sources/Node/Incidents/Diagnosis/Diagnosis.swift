@@ -73,7 +73,19 @@ package struct Diagnosis: Sendable {
     /// Whether blocks are produced, or would be on request. They may still build on an invalid one.
     package var isLive: Bool {
         let isLate: Bool = .seconds(headAge ?? 0) > max(survey.blockPeriod * 3, Self.patience)
-        return stall?.canAgree == true && (!isLate || leader?.status?.clock.rhythm.waits == true)
+        return stall?.canAgree == true && !keepsFailingRounds && (!isLate || leader?.status?.clock.rhythm.waits == true)
+    }
+
+    /// Whether so many validators have been failing rounds of the next block that the others are no quorum.
+    ///
+    /// A round starts only when a block is due, so this holds in every mining mode, and never on an idle chain.
+    private var keepsFailingRounds: Bool {
+        guard let status = leader?.status else { return false }
+        let failing: Int = current.count { node in
+            status.committee.contains(node.address) && node.status?.servedHeight == head
+                && .milliseconds(node.status?.failingMilliseconds ?? 0) > Self.patience
+        }
+        return failing > status.committee.count - status.quorum
     }
 
     /// The lowest invalid block or fork that a node of the present era knows. Its signers do not halt, but may have the proof.

@@ -18,6 +18,8 @@ public struct WatchReport: Sendable {
     package var headTime: UInt64 = 0
     package var headAgeMilliseconds: UInt64?
     package var activeHeight: Height = 0
+    /// For how long this validator's rounds of the next block have been failing.
+    package var failingMilliseconds: UInt64?
     /// Of the next block.
     package var council: [Address] = []
     package var committee: [Address] = []

@@ -22,6 +22,9 @@ extension WatchReport: JSONDocument {
         fields.defaulted(
             "activeHeight", \.activeHeight, .quantity,
             "The height above the head if this validator has begun to agree on that block, and otherwise the head.")
+        fields.optional(
+            "failingMilliseconds", \.failingMilliseconds, .quantity,
+            "Since the first round of the next block failed, once two have.")
         fields.defaulted(
             "council", \.council, .array(.address), "Of the next block, like the committee and the quorum.")
         fields.defaulted("committee", \.committee, .array(.address))
