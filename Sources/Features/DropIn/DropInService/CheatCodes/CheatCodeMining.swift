@@ -63,8 +63,7 @@ extension DevelopmentChain {
                 let part: ArraySlice<Override.Change> = isWatched ? batch.throughFirstSingleBlock : batch
                 last = try await mine(by: Array(part), service)
                 batch.removeFirst(part.count)
-                // Another client or the timer may have caused a block in between.
-                guard last == checked + 1, try !hasTransactions(at: last) else { break }
+                guard try areEmpty(after: checked, through: last) else { break }
                 checked = last
             }
             schedule.takeBack(batch)
@@ -75,6 +74,13 @@ extension DevelopmentChain {
         }
         try await submit([], to: service)
         return last + 1 - min(blocks, last)..<last + 1
+    }
+
+    /// False also if they are too many to read. Another client or the block time may have added some to those requested.
+    private func areEmpty(after height: Height, through last: Height) throws(RPCError) -> Bool {
+        guard height < last, last - height <= MiningSchedule.sealedBlocksMax else { return false }
+        for next in height + 1...last where try hasTransactions(at: next) { return false }
+        return true
     }
 
     private func hasTransactions(at height: Height) throws(RPCError) -> Bool {
