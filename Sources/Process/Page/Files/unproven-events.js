@@ -60,7 +60,10 @@ afterEachPoll(async () => {
   });
 });
 
-/** A proven attempt still ends as `proven` or `failed`. @param {any} injection */
+/**
+ * An attempt with a proof still ends as proven or failed.
+ * @param {any} injection
+ */
 const awaitsVerdict = (injection) => isOpenAttempt(injection) || (injection.verdict === "occurred" && injection.proofs.length > 0);
 
 /** @param {any} injection @returns {Promise<Entry>} */
