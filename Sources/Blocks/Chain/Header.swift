@@ -39,6 +39,10 @@ public struct Header: Hashable, Sendable {
     public var parentBeaconBlockRoot: Hash32
     /// Always `Header.emptyRequestsHash` (EIP-7685).
     public var requestsHash: Hash32
+    /// From Amsterdam on (EIP-7928).
+    public var blockAccessListHash: Hash32?
+    /// From Amsterdam on (EIP-7843). It is encoded only together with `blockAccessListHash`.
+    public var slotNumber: UInt64?
 
     /// keccak(rlp([])).
     public static let emptyOmmersHash = Hash32(
@@ -61,7 +65,8 @@ public struct Header: Hashable, Sendable {
         extraData: Bytes = Bytes(repeating: 0, count: Header.extraDataBytes),
         prevRandao: Hash32 = .zero, nonce: UInt64 = 0, baseFeePerGas: UInt256 = 0,
         withdrawalsRoot: Hash32 = Header.emptyTrieRoot, blobGasUsed: Gas = 0, excessBlobGas: Gas = 0,
-        parentBeaconBlockRoot: Hash32 = .zero, requestsHash: Hash32 = Header.emptyRequestsHash
+        parentBeaconBlockRoot: Hash32 = .zero, requestsHash: Hash32 = Header.emptyRequestsHash,
+        blockAccessListHash: Hash32? = nil, slotNumber: UInt64? = nil
     ) {
         self.parentHash = parentHash
         self.ommersHash = ommersHash
@@ -84,6 +89,8 @@ public struct Header: Hashable, Sendable {
         self.excessBlobGas = excessBlobGas
         self.parentBeaconBlockRoot = parentBeaconBlockRoot
         self.requestsHash = requestsHash
+        self.blockAccessListHash = blockAccessListHash
+        self.slotNumber = slotNumber
     }
 
     /// keccak(rlp(header)), computed anew at each call: five permutations. `Block.hash` keeps it.
@@ -114,6 +121,9 @@ extension Header: RLPEncodable, RLPDecodable {
             list.append(excessBlobGas)
             list.append(parentBeaconBlockRoot)
             list.append(requestsHash)
+            guard let blockAccessListHash, let slotNumber else { return }
+            list.append(blockAccessListHash)
+            list.append(slotNumber)
         }
     }
 
@@ -141,6 +151,10 @@ extension Header: RLPEncodable, RLPDecodable {
         excessBlobGas = try list.uint64()
         parentBeaconBlockRoot = try list.hash()
         requestsHash = try list.hash()
+        if !list.isAtEnd {
+            blockAccessListHash = try list.hash()
+            slotNumber = try list.uint64()
+        }
         try list.finish()
     }
 }

@@ -104,6 +104,8 @@ public struct EthereumHeader: Hashable, Sendable {
         excessBlobGas = header.excessBlobGas
         parentBeaconBlockRoot = header.parentBeaconBlockRoot
         requestsHash = header.requestsHash
+        blockAccessListHash = header.blockAccessListHash
+        slotNumber = header.slotNumber
     }
 }
 
