@@ -32,7 +32,15 @@ extension BlobSchedule {
     private static let blobBaseCost: Gas = 1 << 13
 
     /// Ethereum's schedule at the start of `hardfork`.
-    public init(_ hardfork: Hardfork) { self = hardfork < .cancun ? .none : hardfork == .cancun ? .cancun : .prague }
+    public init(_ hardfork: Hardfork) {
+        self =
+            switch hardfork {
+            case ..<Hardfork.cancun: .none
+            case .cancun: .cancun
+            case .prague, .osaka: .prague
+            default: .secondBlobFork
+            }
+    }
 
     /// The price of one blob gas: e to the power of excess over update fraction, in integers (EIP-4844).
     ///

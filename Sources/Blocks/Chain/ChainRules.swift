@@ -42,7 +42,7 @@ public struct RewardSplit: Hashable, Sendable {
 public struct ChainRules: Hashable, Sendable {
     /// At most `Transaction.chainIDMax`.
     public var chainID: UInt64
-    /// The most gas one transaction may ask for (EIP-7825).
+    /// The most gas one transaction may spend on execution (EIP-7825). See `transactionGasLimitMax`.
     public var transactionGasMax: Gas
     /// Peb newly made in each block.
     public var blockReward: UInt256

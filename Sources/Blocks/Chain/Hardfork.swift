@@ -1,6 +1,8 @@
+public import Primitives
+
 /// The version of Ethereum's rules that a chain's transactions run under.
 public enum Hardfork: String, CaseIterable, Comparable, Sendable {
-    case istanbul, berlin, london, paris, shanghai, cancun, prague, osaka
+    case istanbul, berlin, london, paris, shanghai, cancun, prague, osaka, amsterdam
 
     /// Takes anvil's names, in lowercase. The glaciers changed only the difficulty.
     package init?(anvilName name: String) {
@@ -24,11 +26,15 @@ public enum Hardfork: String, CaseIterable, Comparable, Sendable {
         case .cancun: 5
         case .prague: 6
         case .osaka: 7
+        case .amsterdam: 8
         }
     }
 
     /// The type of a transaction whose sender has no preference.
     package var defaultTransactionKind: Transaction.Kind { self < .london ? .legacy : .dynamicFee }
+
+    /// Ethereum's limit for the code of a contract (EIP-170, EIP-7954).
+    public var codeBytesMax: Int { self < .amsterdam ? ChainRules.codeBytesUsual : 65_536 }
 
     /// Its entry in `ChainRules.features`. A chain without one runs Osaka.
     package var entry: FeatureEntry? { self == .osaka ? nil : FeatureEntry(name: rawValue) }
@@ -43,6 +49,7 @@ extension ChainRules {
     public var hardfork: Hardfork {
         for entry in features {
             // Faster than `init(rawValue:)`, and this runs for every transaction.
+            if entry.name == "amsterdam" { return .amsterdam }
             if entry.name == "shanghai" { return .shanghai }
             if entry.name == "cancun" { return .cancun }
             if entry.name == "prague" { return .prague }
@@ -52,6 +59,12 @@ extension ChainRules {
             if entry.name == "istanbul" { return .istanbul }
         }
         return .osaka
+    }
+
+    /// The highest gas limit of a transaction. From Amsterdam on, what exceeds `transactionGasMax` pays only for new
+    /// state (EIP-8037).
+    public var transactionGasLimitMax: Gas {
+        hardfork < .amsterdam ? transactionGasMax : max(transactionGasMax, Gas(UInt32.max))
     }
 
     package var allowsSendersWithCode: Bool {

@@ -40,8 +40,9 @@ public struct TransactionPolicy: Hashable, Sendable {
     /// What a chain with `rules` takes.
     public init(_ rules: ChainRules) {
         self.init(
-            gasMax: rules.transactionGasMax, blobsMax: rules.blobs?.transactionBlobsMax ?? 0,
+            gasMax: rules.transactionGasLimitMax, blobsMax: rules.blobs?.transactionBlobsMax ?? 0,
             takesClaims: rules.isForDevelopment, economy: rules.economy)
+        if rules.hardfork >= .amsterdam { executionGasMax = rules.transactionGasMax }
         emptyBlobListRule = .transactionKind
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         allowsSendersWithCode = rules.allowsSendersWithCode
@@ -112,6 +113,7 @@ extension ChainRules {
         case .cancun: .cancun
         case .prague: .prague
         case .osaka: .osaka
+        case .amsterdam: .amsterdam
         }
     }
 }

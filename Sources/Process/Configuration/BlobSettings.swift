@@ -43,6 +43,7 @@ extension TestnetManifest {
 extension BlobSchedule {
     private static let names: KeyValuePairs<String, BlobSchedule> = [
         "cancun": .cancun, "prague": .prague, "osaka": .prague, "bpo1": .firstBlobFork, "bpo2": .secondBlobFork,
+        "amsterdam": .secondBlobFork,
     ]
     private static let expected: String =
         "one of \(names.map(\.key).joined(separator: ", ")), or an object with \(requirement)"

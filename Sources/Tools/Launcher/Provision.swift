@@ -285,10 +285,10 @@ public struct Provision: Sendable {
         if let shards = try shardRules(wallet) { rules.features.append(shards.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
-        rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
+        rules.codeBytesMax = manifest.codeBytesMax ?? manifest.hardfork.codeBytesMax
         // Frameworks give each transaction the gas of a whole block. An economy's proofs are sized for the default.
         let liftsGasCap: Bool =
-            (manifest.emulation.tool != nil || manifest.hardfork != .osaka || rules.origin?.isKaia == true)
+            (manifest.emulation.tool != nil || manifest.hardfork < .osaka || rules.origin?.isKaia == true)
             && !manifest.limitsTransactionGas
         if liftsGasCap, manifest.economy == nil, manifest.parent == nil {
             rules.transactionGasMax = max(

@@ -22,7 +22,7 @@ extension TestnetManifest {
         let ofFork: [GenesisAccount] = self.fork == nil ? [] : ForkPredeploys.accounts(under: self.hardfork)
         guard emulation.profile.hasGenesisContracts, self.parent == nil else { return ofFork }
         // A fork has the origin's.
-        let hasRequests: Bool = (self.hardfork == .prague || self.hardfork == .osaka) && self.fork == nil
+        let hasRequests: Bool = self.hardfork >= .prague && self.fork == nil
         return try Self.toolContracts(deployer: !omitsCreate2Deployer, requests: hasRequests)
             + (pinned?.environment.accounts ?? []) + ofFork
     }

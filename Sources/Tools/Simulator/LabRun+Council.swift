@@ -47,8 +47,8 @@ extension LabRun {
         rules.committeeSizeMax = settings.committeeSizeMax ?? rules.committeeSizeMax
         rules.blockReward = settings.blockReward ?? rules.blockReward
         rules.rewardSplit = settings.rewardSplit ?? rules.rewardSplit
-        rules.codeBytesMax = settings.codeBytesMax ?? rules.codeBytesMax
         if let entry = settings.hardfork?.entry { rules.features.append(entry) }
+        rules.codeBytesMax = settings.codeBytesMax ?? rules.hardfork.codeBytesMax
         if rules.hardfork < .london { rules.hasFixedBaseFee = true }
         // Other scenarios keep their genesis, and with it their runs.
         if needsBlobs, rules.hardfork >= .cancun {

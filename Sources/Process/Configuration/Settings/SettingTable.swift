@@ -155,11 +155,11 @@ public final class SettingTable: Sendable {
         """)
 
     public let codeBytesMax: NetworkSetting<Int?> = .init(
-        "codeBytesMax", .optional(.codeSize), default: nil, shownAs: "`\(ChainRules.codeBytesUsual)`",
+        "codeBytesMax", .optional(.codeSize), default: nil, shownAs: "that of the hardfork",
         traits: [.inheritedByShards],
         "Maximum size of a contract's code in bytes; can be raised up to 131072",
         fixed: {
-            let size: Int = $0.codeBytesMax ?? ChainRules.codeBytesUsual
+            let size: Int = $0.codeBytesMax ?? $1.rules.hardfork.codeBytesMax
             return (size == $1.rules.codeBytesMax, "a contract size limit of \($1.rules.codeBytesMax.counted("byte"))")
         })
 

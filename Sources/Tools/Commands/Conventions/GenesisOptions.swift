@@ -9,7 +9,8 @@ package struct GenesisOptions: ParsableArguments {
     /// It is not in the table, because it takes anvil's names, some of which also set the blob schedule.
     @Option(
         help: ArgumentHelp(
-            "Ethereum's rules: a name from istanbul to osaka (the default), bpo1 or bpo2.", valueName: "name"))
+            "Ethereum's rules: a name from istanbul to osaka (the default), bpo1, bpo2 or amsterdam.",
+            valueName: "name"))
     var hardfork: HardforkArgument?
 
     package init() {}
