@@ -58,8 +58,8 @@ def time_revm(vector, seconds):
 class Ours:
     """Our program, which times a vector whenever it is told its name."""
 
-    def __init__(self, program, folder, seconds):
-        command = [program, "evm", "--on-demand", "--seconds", str(seconds), "--fixtures", str(folder)]
+    def __init__(self, program, folder, seconds, hardfork):
+        command = [program, "evm", "--on-demand", "--seconds", str(seconds), "--fixtures", str(folder), "--hardfork", hardfork]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def time(self, vector):
@@ -121,6 +121,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=1.0, help="time for a vector and side")
     parser.add_argument("--filter", default="", help="only vectors whose name contains this")
     parser.add_argument("--fixtures", help="folder with third-party vectors")
+    parser.add_argument("--hardfork", default="cancun", help="the rules of our EVM: cancun, osaka or amsterdam; revm runs Cancun")
     parser.add_argument("--json", action="store_true", help="one JSON object a vector, nothing else")
     arguments = parser.parse_args()
     folder = fixtures(arguments.fixtures)
@@ -134,7 +135,7 @@ def main():
     share = arguments.seconds / ROUNDS
     stop = {"name": "stop", "bytecode": "00", "calldata": "", "gas_cancun": "0", "expected_output": ""}
     binding = time_revm(stop, min(share, 0.2))
-    ours = Ours(arguments.ours, folder, share)
+    ours = Ours(arguments.ours, folder, share, arguments.hardfork)
     if not arguments.json:
         print(f"Mgas/s, best of {ROUNDS} × {share:.2f} s a side, in turn; "
               f"{binding / 1000:.1f} µs a call taken off revm; the last columns are the file's, from another day")

@@ -39,11 +39,15 @@ final class EVMBench {
     static let gasLimit: Gas = 2_000_000_000
 
     private let machine = Machine()
-    private let environment = Environment(
-        block: BlockEnvironment(
-            fork: .cancun, chainID: 1, number: 1, timestamp: 1_700_000_000, beneficiary: .zero, gasLimit: gasLimit,
-            baseFeePerGas: 0, prevRandao: .zero),
-        origin: BenchmarkState.sender)
+    private let environment: Environment
+
+    init(fork: Fork) {
+        environment = Environment(
+            block: BlockEnvironment(
+                fork: fork, chainID: 1, number: 1, timestamp: 1_700_000_000, beneficiary: .zero,
+                gasLimit: Self.gasLimit, baseFeePerGas: 0, prevRandao: .zero),
+            origin: BenchmarkState.sender)
+    }
 
     /// What is wrong with the result of `vector`, or nil.
     func fault(of vector: BenchmarkVector) -> String? {
@@ -51,7 +55,10 @@ final class EVMBench {
         let outcome = call(message(vector), in: &journal)
         guard outcome.succeeded else { return "expected success, found \(outcome.status)" }
         let used = Self.gasLimit - outcome.gasLeft
-        guard used == vector.gas else { return "expected \(vector.gas) gas, found \(used)" }
+        // The vectors give only Cancun's gas.
+        guard used == vector.gas || environment.block.fork != .cancun else {
+            return "expected \(vector.gas) gas, found \(used)"
+        }
         guard machine.output == vector.output else {
             return "expected output \(vector.output.hex), found \(machine.output.hex)"
         }
@@ -66,6 +73,7 @@ final class EVMBench {
         let end = clock.now + duration
         var best = Duration.seconds(1_000_000)
         var calls = 0
+        var gasLeft: Gas?
         var allocations: UInt64 = 0
         // The first calls grow what is kept: stacks, memory, tables. They are not counted.
         let warmUps = 2
@@ -76,7 +84,8 @@ final class EVMBench {
             let time = processorTime() - start
             journal.reset()
             let allocated = allocation_count() - allocatedBefore
-            precondition(Self.gasLimit - outcome.gasLeft == vector.gas, "every call is like the first")
+            gasLeft = gasLeft ?? outcome.gasLeft
+            precondition(outcome.gasLeft == gasLeft, "every call is like the first")
             calls += 1
             guard calls > warmUps else { continue }
             best = min(best, time)

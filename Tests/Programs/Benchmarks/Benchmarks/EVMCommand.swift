@@ -1,4 +1,5 @@
 import ArgumentParser
+import EVM
 import Foundation
 
 /// `benchmarks evm`: the vectors of evm-bench/own.json, checked, then timed.
@@ -11,6 +12,18 @@ struct EVMCommand: ParsableCommand {
             starts from the vector's state as before the first; going back to it is not timed.
             """)
 
+    enum Rules: String, CaseIterable, ExpressibleByArgument {
+        case cancun, osaka, amsterdam
+
+        var fork: Fork {
+            switch self {
+            case .cancun: .cancun
+            case .osaka: .osaka
+            case .amsterdam: .amsterdam
+            }
+        }
+    }
+
     @Option(help: "Only vectors whose name contains this.")
     var filter = ""
 
@@ -19,6 +32,9 @@ struct EVMCommand: ParsableCommand {
 
     @Option(help: "The folder with third-party vectors (default: $FIRETOWER_FIXTURES, else ../shared/fixtures).")
     var fixtures: String?
+
+    @Option(help: "The rules of the calls. Rates always count Cancun's gas, so that they can be compared.")
+    var hardfork: Rules = .cancun
 
     @Flag(help: "One JSON object a vector instead of a table.")
     var json = false
@@ -34,7 +50,7 @@ struct EVMCommand: ParsableCommand {
         let all = try BenchmarkVector.load(from: fixtures)
         let vectors = all.filter { filter.isEmpty || $0.name.contains(filter) }
         guard !vectors.isEmpty else { throw ValidationError("no vector's name contains \"\(filter)\"") }
-        let bench = EVMBench()
+        let bench = EVMBench(fork: hardfork.fork)
         if onDemand { return try answer(with: bench, vectors) }
         // All are checked before any is timed: one run shows every wrong one.
         let wrong = vectors.compactMap { vector in bench.fault(of: vector).map { "\(vector.name): \($0)" } }
