@@ -114,7 +114,8 @@ struct FaultListCommand: CheckCommand {
             return sayJSON(.array(documents))
         }
         for chain in chains where chain.child == nil || !chain.reports.isEmpty {
-            let (reports, network): ([FaultReport], any NetworkView) = (chain.reports, chain.network)
+            let reports: [FaultReport] = chain.reports
+            let network: any NetworkView = chain.network
             if let child = chain.child { say("\nOn the child chain \(child):") }
             let injections: [InjectionOutcome] = reports.isEmpty ? [] : try await FaultLab(network).inquiry().outcomes()
             let diagnosis: Diagnosis = await network.diagnosis()

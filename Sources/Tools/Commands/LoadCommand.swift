@@ -83,7 +83,9 @@ struct LoadCommand: CheckCommand, FormattedCommand {
         var load = LoadOptions(
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
-        (load.call, load.crossingPercent, load.zipfExponent) = (try call(), crossing, zipf)
+        load.call = try call()
+        load.crossingPercent = crossing
+        load.zipfExponent = zipf
         load.strangers = recipients.map { 0..<$0 }
         let network: any NetworkView = try await options.open()
         guard await isSound(network) else { return Verdict(.no, [:]) }

@@ -21,7 +21,8 @@ struct RollbackCommand: ActionCommand, FormattedCommand {
     func verdict() async throws -> Verdict {
         let network: any NetworkView = try await options.open()
         let way = NetworkRollback(network)
-        let (height, keeps) = (height, keepTransactions)
+        let height = height
+        let keeps = keepTransactions
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, keepsTransactions: keeps)
         }

@@ -177,7 +177,8 @@ extension Comparison {
     private func isRight(
         _ observed: ObservedFault, _ guilty: Expectation.Guilty, _ act: Observations.Act
     ) -> Bool {
-        let (found, culprits) = (observed.report.guilty.distinct.sorted(), act.culprits.compactMap(seen.address))
+        let found = observed.report.guilty.distinct.sorted()
+        let culprits = act.culprits.compactMap(seen.address)
         return switch guilty {
         case .culprits: found == culprits.distinct.sorted() && !found.isEmpty
         case .proposer: culprits.first.map { found == [$0] } ?? false

@@ -36,7 +36,9 @@ extension Comparison {
         var isChecked: Bool = true
 
         init(_ outcome: Finding.Outcome, _ detections: [Finding.Detection] = [], proofIDs: [Hash32] = []) {
-            (self.outcome, self.detections, self.proofIDs) = (outcome, detections, proofIDs)
+            self.outcome = outcome
+            self.detections = detections
+            self.proofIDs = proofIDs
         }
     }
 

@@ -164,7 +164,8 @@ package struct FaultTrial: Sendable {
 
     /// The trial as a scenario of one step.
     private func scenario(_ scheduled: Injection) -> Scenario {
-        let (name, level): (String, FaultLevel) = (injection.fault.rawValue, scheduled.level)
+        let name: String = injection.fault.rawValue
+        let level: FaultLevel = scheduled.level
         return Scenario(
             name: name, summary: "", fault: name, level: level, seed: injection.seed,
             steps: [

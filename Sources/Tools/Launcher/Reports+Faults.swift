@@ -139,7 +139,10 @@ private struct FaultSeries: Hashable {
     let isDrill, isDiscarded: Bool
 
     init(_ report: FaultReport) {
-        (rule, guilty, isSealed) = (report.rule, report.guilty, report.isSealed)
-        (isDrill, isDiscarded) = (report.isDrill, report.isDiscarded)
+        rule = report.rule
+        guilty = report.guilty
+        isSealed = report.isSealed
+        isDrill = report.isDrill
+        isDiscarded = report.isDiscarded
     }
 }

@@ -76,7 +76,9 @@ struct FaultFollower {
         guard let (reports, injections) = try? await (lab.faults(), lab.inquiry().outcomes()) else {
             return []
         }
-        (counts, rollbacks, incidents) = (latest, rolledBack, Reports.incidents(reports, of: injections))
+        counts = latest
+        rollbacks = rolledBack
+        incidents = Reports.incidents(reports, of: injections)
         let fresh: [FaultReport] = reports.filter { seen[$0.holder]?.contains($0.id) != true }
         seen.merge(Dictionary(grouping: reports, by: \.holder).mapValues { Set($0.map(\.id)) }) { $1 }
         return fresh

@@ -13,8 +13,10 @@ extension World {
     /// - Parameter indices: The machines on the roster.
     func diagnosis(of indices: [Int]) -> Diagnosis {
         var survey: Survey = .init(indices.map { surveyEntry($0, among: indices) })
-        (survey.chainID, survey.genesis) = (genesis.rules.chainID, genesis.hash)
-        (survey.blockPeriod, survey.now) = (scenario.blockTime, wallClock / 1_000)
+        survey.chainID = genesis.rules.chainID
+        survey.genesis = genesis.hash
+        survey.blockPeriod = scenario.blockTime
+        survey.now = wallClock / 1_000
         var search: BranchSearch = .init(survey)
         while let questions = search.questions {
             search.record(
@@ -45,7 +47,8 @@ extension World {
             fault.height <= node.tail.height && node.eras.isOpen(fault)
         }.compactMap { Standstill($0, $1) }
         if status.stopped == nil { status.ignoredFault = signed.first.map { StopReport($0, head: node.tail.height) } }
-        (entry.status, entry.records) = (status, node.records(at: node.tail.height + 1))
+        entry.status = status
+        entry.records = node.records(at: node.tail.height + 1)
         return entry
     }
 

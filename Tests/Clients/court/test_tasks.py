@@ -204,7 +204,8 @@ def rangers_outrun_cheat_codes(place):
         expect_refuted(number)
 
         # The claim arrives while the blocks are being mined.
-        start, number = node.eth.block_number, calls.count().call() + 1
+        start = node.eth.block_number
+        number = calls.count().call() + 1
         with ThreadPoolExecutor() as pool:
             mining = pool.submit(Node(node.url).ask, "anvil_mine", 60, 10)
             node.wait("the second block of the call", lambda: node.eth.block_number > start + 1)

@@ -95,7 +95,8 @@ class DrawnScenario:
 
     def moves(self) -> list[Move]:
         """A weight of 0 rules a move out."""
-        choice, is_whole = self.random.choice, not self.absent
+        choice = self.random.choice
+        is_whole = not self.absent
         others = [name for name in self.validators if name not in self.council]
         can_lose_one = self.is_live and len(self.present) > 1
         return [
@@ -129,7 +130,8 @@ class DrawnScenario:
 
     def reconnect(self, has_halted: bool = False) -> None:
         if self.killed:
-            names, self.killed = sorted(self.killed), set()
+            names = sorted(self.killed)
+            self.killed = set()
             self.step("start", {"do": "start", "nodes": names}, *([] if has_halted else self.effects()))
         if self.cut_off:
             self.cut_off = set()
@@ -194,7 +196,9 @@ class DrawnScenario:
         """Each side has exactly a quorum, so every colluder signs both branches."""
         order = self.random.sample(self.council, len(self.council))
         honest = len(order) - quorum(len(order))
-        first, second, colluders = order[:honest], order[honest:2 * honest], order[2 * honest:]
+        first = order[:honest]
+        second = order[honest:2 * honest]
+        colluders = order[2 * honest:]
         observers = [name for name in self.validators if name not in self.council]
         action = {"do": "partition", "sides": [[*first, *observers, "rn1"], [*second, "rn2"]], "colluders": colluders}
         self.convicted.update(colluders)

@@ -25,7 +25,8 @@ extension CallStack {
             let named = overlay.number(of: delegate)
             guard overlay.accounts[named].isLoaded else { return .need(.account(named)) }
             guard let delegated = overlay.code(of: named) else { return .need(.code(named)) }
-            (code, delegateNumber) = (delegated, named)
+            code = delegated
+            delegateNumber = named
             overlay.logCode(of: named, bytes: code.count)
         }
         // From here on nothing is lacking.
