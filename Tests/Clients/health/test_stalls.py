@@ -2,8 +2,14 @@
 
 import unittest
 
-from support.client import Client, mined, poll_command, wait_until
+import requests
+
+from support.client import DEADLINE, Client, mined, poll_command, wait_until
 from support.network import Network
+
+
+def readiness(node):
+    return requests.get(f"{node.url}/ready", timeout=DEADLINE).status_code
 
 
 def fail_to_fork(network):
@@ -54,9 +60,11 @@ class Stalls(unittest.TestCase):
             for name in ("cn3", "cn4"):
                 network.run("inject", "silent-validator", "--node", name, "--height", 1)
             self.assertFalse(is_stalled())
+            self.assertEqual(readiness(cn1), 200)
             transfer = cn1.pay()
             poll_command("the stall is reported", is_stalled)
             self.assertIn("chain.stalled", [finding["code"] for finding in cn1("council_health")["findings"]])
+            wait_until("cn1 is not ready", lambda: readiness(cn1) == 503)
             self.assertNotEqual(network.exit_code("recover"), 0)
             network.run("inject", "--cancel")
             mined(cn1, transfer)

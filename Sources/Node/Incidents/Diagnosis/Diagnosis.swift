@@ -19,7 +19,7 @@ package struct Diagnosis: Sendable {
     }
 
     /// No chain is called late sooner.
-    private static let patience: Duration = .seconds(10)
+    fileprivate static let patience: Duration = .seconds(10)
 
     package let survey: Survey
     /// The nodes that have responded, have the network's genesis, and are in its latest era.
@@ -83,7 +83,7 @@ package struct Diagnosis: Sendable {
         guard let status = leader?.status else { return false }
         let failing: Int = current.count { node in
             status.committee.contains(node.address) && node.status?.servedHeight == head
-                && .milliseconds(node.status?.failingMilliseconds ?? 0) > Self.patience
+                && node.status?.keepsFailingRounds == true
         }
         return failing > status.committee.count - status.quorum
     }
@@ -258,4 +258,9 @@ package struct Diagnosis: Sendable {
 
 extension Survey.Node {
     fileprivate var rank: (Height, Int) { (status?.servedHeight ?? 0, status?.peers.count ?? 0) }
+}
+
+extension WatchReport {
+    /// Whether this validator has been failing rounds of the next block for too long.
+    package var keepsFailingRounds: Bool { .milliseconds(failingMilliseconds ?? 0) > Diagnosis.patience }
 }

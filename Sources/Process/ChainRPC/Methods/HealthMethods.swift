@@ -97,6 +97,8 @@ extension RPCContext {
             if !watch.clock.rhythm.waits {
                 let round = await node.rounds(at: head + 1)?.currentRound
                 observation.stall = rhythm.standstill(after: head, since: since, round: round)
+            } else if watch.keepsFailingRounds {
+                observation.stall = "block \(head + 1) is due, and its rounds keep failing"
             }
         } catch {
             observation.stall = "block \(head) cannot be read: \(error)"
