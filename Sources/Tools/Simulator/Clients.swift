@@ -31,6 +31,12 @@ extension World {
         let wallet = sender ?? Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
         guard let rules = machines[index].node?.rules else { return }
         var transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
+        if rules.hardfork >= .amsterdam {
+            var content: Transaction.Content = transaction.content
+            // A call of the counter fills up to two slots.
+            content.gasLimit += 2 * AmsterdamGas.newSlot
+            transaction = .signed(content, by: SimulatedNetwork.wallet(wallet))
+        }
         var sidecar: BlobSidecar?
         if scenario.sendsBlobs, nonces[wallet].isMultiple(of: 2) {
             (transaction, sidecar) = SimulatedNetwork.addingBlobs(to: transaction, of: wallet)
