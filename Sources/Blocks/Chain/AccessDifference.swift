@@ -54,7 +54,7 @@ public struct AccessDifference: Hashable, Sendable {
 extension AccessDifference: CustomStringConvertible {
     /// One line: where, what, and both values.
     public var description: String {
-        "\(place), \(field) of \(address): expected \(expectedText), found \(foundText)"
+        "\(place), \(subject): expected \(expectedText), found \(foundText)"
     }
 
     /// What it should be, in words; without what it is about.
@@ -63,15 +63,21 @@ extension AccessDifference: CustomStringConvertible {
     /// What the list has, in words.
     public var foundText: String { found.text(versus: expected) }
 
-    /// What it is about: "slot 0x…", "balance", "nonce" or "code".
+    /// What it is about: "slot 0x…", "balance", "nonce", "code" or "result".
     public var field: String {
         switch either {
         case .storageWrite, .storageRead: "slot \(slot?.hash.hex ?? "")"
         case .balance: "balance"
         case .nonce: "nonce"
         case .code: "code"
+        case .result: "result"
         case .touched, nil: "access"
         }
+    }
+
+    /// The field with its owner.
+    public var subject: String {
+        if case .result = either { "result of the transaction" } else { "\(field) of \(address)" }
     }
 
     private var place: String {
@@ -100,6 +106,12 @@ extension BlockAccess? {
         case .code(_, _, let value):
             value.isEmpty ? "none" : "\(value.count.counted("byte")) with hash \(keccak256(value))"
         case .touched: "an access without changes"
+        case .result(_, let result):
+            if case .result(_, let otherResult) = other {
+                result.text(versus: otherResult)
+            } else {
+                result.text(versus: nil)
+            }
         }
     }
 }

@@ -18,12 +18,15 @@ public enum BlockAccess: Hashable, Sendable {
     case code(Address, index: BlockAccessIndex, value: Bytes)
     /// Looked at, and nothing else in the list is about this account.
     case touched(Address)
+    /// From Amsterdam on: how the transaction at `index` ended. It is sorted under the system's address.
+    case result(index: BlockAccessIndex, TransactionResult)
 
     public var address: Address {
         switch self {
         case .storageWrite(let address, _, _, _), .storageRead(let address, _), .balance(let address, _, _),
             .nonce(let address, _, _), .code(let address, _, _), .touched(let address):
             address
+        case .result: SystemAddress.caller
         }
     }
 
@@ -31,7 +34,7 @@ public enum BlockAccess: Hashable, Sendable {
     public var index: BlockAccessIndex? {
         switch self {
         case .storageWrite(_, _, let index, _), .balance(_, let index, _), .nonce(_, let index, _),
-            .code(_, let index, _):
+            .code(_, let index, _), .result(let index, _):
             index
         case .storageRead, .touched: nil
         }
@@ -47,6 +50,7 @@ public enum BlockAccess: Hashable, Sendable {
         case .nonce(let address, let index, _): Key(address: address, field: .nonce, slot: 0, index: index)
         case .code(let address, let index, _): Key(address: address, field: .code, slot: 0, index: index)
         case .touched(let address): Key(address: address, field: .touched, slot: 0, index: 0)
+        case .result(let index, _): Key(address: SystemAddress.caller, field: .result, slot: 0, index: index)
         }
     }
 
@@ -59,6 +63,7 @@ public enum BlockAccess: Hashable, Sendable {
             case nonce = 3
             case code = 4
             case touched = 5
+            case result = 6
         }
 
         public let address: Address
@@ -104,6 +109,9 @@ extension BlockAccess: RLPEncodable, RLPDecodable {
                 list.append(value)
             case .touched:
                 break
+            case .result(let index, let result):
+                list.append(UInt64(index))
+                list.append(result)
             }
         }
     }
@@ -125,6 +133,9 @@ extension BlockAccess: RLPEncodable, RLPDecodable {
         case .nonce: self = .nonce(address, index: try list.accessIndex(), value: try list.uint64())
         case .code: self = .code(address, index: try list.accessIndex(), value: try list.bytes())
         case .touched: self = .touched(address)
+        case .result:
+            guard address == SystemAddress.caller else { throw .invalidValue(at: position, "access field \(number)") }
+            self = .result(index: try list.accessIndex(), try TransactionResult(from: &list))
         }
         try list.finish()
     }

@@ -1,7 +1,8 @@
 import Crypto
 public import Primitives
 
-// The form that Ethereum gives an access list from Amsterdam on (EIP-7928): the same entries, grouped by account.
+// The form that Ethereum gives an access list from Amsterdam on (EIP-7928): the same entries, grouped by account,
+// without the results of transactions.
 extension BlockAccessList {
     /// The gas of a block's limit that allows it one more account or slot in its list.
     public static let gasPerItem: Gas = 2_000
@@ -25,7 +26,9 @@ extension BlockAccessList {
         return encoder.bytes
     }
 
-    private var accounts: [ArraySlice<BlockAccess>] { entries[...].runs(of: \.address) }
+    private var accounts: [ArraySlice<BlockAccess>] {
+        entries.filter { $0.key.field != .result }[...].runs(of: \.address)
+    }
 
     private static func slots(
         _ field: BlockAccess.Key.Field, in account: ArraySlice<BlockAccess>
@@ -64,7 +67,7 @@ extension BlockAccess {
             case .storageWrite(_, _, _, let value), .balance(_, _, let value): change.append(value)
             case .nonce(_, _, let value): change.append(value)
             case .code(_, _, let value): change.append(value)
-            case .storageRead, .touched: break
+            case .storageRead, .touched, .result: break
             }
         }
     }

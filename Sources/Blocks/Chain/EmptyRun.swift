@@ -53,6 +53,8 @@ extension ChainHead {
             number: height, gasLimit: header.gasLimit,
             timestamp: header.timestamp &+ (height - header.number) &* (`extension`.cheats.run?.step ?? 0),
             extraData: [], prevRandao: header.prevRandao, baseFeePerGas: header.baseFeePerGas,
-            excessBlobGas: rules?.excessBlobGas(after: header, runLength: height - header.number - 1) ?? 0)
+            excessBlobGas: rules?.excessBlobGas(after: header, runLength: height - header.number - 1) ?? 0,
+            blockAccessListHash: header.blockAccessListHash == nil ? nil : BlockAccessList.empty.ethereumHash,
+            slotNumber: header.slotNumber)
     }
 }

@@ -174,7 +174,8 @@ public final class Genesis: Sendable {
             stateRoot: root, number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
             baseFeePerGas: baseFeePerGas, excessBlobGas: rules.blobs?.initialExcess ?? 0,
-            parentBeaconBlockRoot: rules.hash)
+            parentBeaconBlockRoot: rules.hash, blockAccessListHash: rules.emptyAccessListHash,
+            slotNumber: rules.slotNumber)
         hash = header.hash
     }
 

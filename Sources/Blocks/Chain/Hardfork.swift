@@ -36,6 +36,12 @@ public enum Hardfork: String, CaseIterable, Comparable, Sendable {
     /// Ethereum's limit for the code of a contract (EIP-170, EIP-7954).
     public var codeBytesMax: Int { self < .amsterdam ? ChainRules.codeBytesUsual : 65_536 }
 
+    /// Why a chain under it cannot be a parent. Nil if it can.
+    package var childrenProblem: String? {
+        self < .amsterdam
+            ? nil : "child chains and shards need Osaka, because their messages reserve no gas for new state"
+    }
+
     /// Its entry in `ChainRules.features`. A chain without one runs Osaka.
     package var entry: FeatureEntry? { self == .osaka ? nil : FeatureEntry(name: rawValue) }
 }
@@ -67,6 +73,13 @@ extension ChainRules {
         hardfork < .amsterdam ? transactionGasMax : max(transactionGasMax, Gas(UInt32.max))
     }
 
+    /// What SLOTNUM returns and a header has from Amsterdam on (EIP-7843). There is no beacon chain, so it stays zero,
+    /// as in anvil.
+    public var slotNumber: UInt64? { hardfork < .amsterdam ? nil : 0 }
+
+    /// The `blockAccessListHash` of a block that executes nothing. Nil before Amsterdam.
+    public var emptyAccessListHash: Hash32? { hardfork < .amsterdam ? nil : BlockAccessList.empty.ethereumHash }
+
     package var allowsSendersWithCode: Bool {
         isForDevelopment && feature(named: FeatureEntry.sendersWithCode.name) != nil
     }
@@ -75,6 +88,7 @@ extension ChainRules {
     package var hardforkProblem: String? {
         if features.count(where: { Hardfork(rawValue: $0.name) != nil }) > 1 { return "a chain has only one hardfork" }
         if parent != nil || shards != nil { return "child chains and shards need Osaka" }
+        if canHaveChildren, let problem = hardfork.childrenProblem { return problem }
         if hardfork < .london, !hasFixedBaseFee { return "a chain before London has no base fee" }
         // The witness of a block cannot bound the storage that SELFDESTRUCT deletes.
         return hardfork < .cancun && economy != nil ? "an economy needs Cancun or later" : nil

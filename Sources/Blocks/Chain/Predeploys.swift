@@ -16,6 +16,7 @@ public enum Predeploys {
     /// Every chain calls these contracts, but PUSH0 exists only from Shanghai on. RETURNDATASIZE has its length and its
     /// cost, and is zero in code that calls nothing. No operand in their code has the byte of PUSH0.
     package static func accounts(under hardfork: Hardfork) -> [GenesisAccount] {
+        if hardfork >= .amsterdam { return (accounts + [create2Factory]).sorted { $0.address < $1.address } }
         guard hardfork < .shanghai else { return accounts }
         let (pushZero, returnDataSize): (UInt8, UInt8) = (0x5f, 0x3d)
         return accounts.map { account in
@@ -24,6 +25,14 @@ public enum Predeploys {
             return account
         }
     }
+
+    /// Deploys the rest of its input by CREATE2, with the first word as the salt (EIP-7997). The transaction that
+    /// creates it on other chains has too little gas for Amsterdam.
+    package static let create2Factory: GenesisAccount = GenesisAccount(
+        address: Address(word0: 0x4e59_b448_47b3_7957, word1: 0x8588_920c_a78f_bf26, word2: 0xc0b4_956c), nonce: 1,
+        code: code(
+            0x7fff_ffff_ffff_ffff, .max, .max, .max, 0xe036_0160_0081_6020, 0x8237_8035_8282_34f5,
+            0x8015_1560_3957_8182, 0xfd5b_8082_5250_5050, tail: [0x60, 0x14, 0x60, 0x0c, 0xf3]))
 
     /// How many blocks the history contract knows (EIP-2935, HISTORY_SERVE_WINDOW).
     public static let historyBlocksMax: Height = 8_191

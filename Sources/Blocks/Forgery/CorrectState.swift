@@ -115,7 +115,7 @@ public struct CorrectState: Sendable {
             case .storageWrite(let address, let key, _, let value):
                 claim.storage[.init(key, of: address)] = value
                 continue
-            case .storageRead, .touched: continue
+            case .storageRead, .touched, .result: continue
             case .balance(_, _, let value): account.balance = value
             case .nonce(_, _, let value): account.nonce = value
             case .code(_, _, let code):

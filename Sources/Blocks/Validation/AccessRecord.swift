@@ -14,6 +14,8 @@ package struct AccessRecorder {
 
     package mutating func add(_ step: TransactionEffects) { steps.append(step) }
 
+    mutating func add(_ entry: BlockAccess) { accesses.append(entry) }
+
     /// Enters the steps since the last note under `index`.
     ///
     /// - Parameter code: The code of a hash that one of these steps has given to an account.
@@ -88,6 +90,17 @@ func appendAccesses(
     }
     if before.codeHash != after.codeHash {
         accesses.append(.code(change.address, index: index, value: after.hasCode ? code(after.codeHash) : []))
+    }
+}
+
+extension TransactionOutcome {
+    /// The logs of its receipt.
+    package var logs: [Log] { effects.logs.map { Log(address: $0.address, topics: $0.topics, data: $0.data) } }
+
+    /// What the access list of one of our own chains says about it, from Amsterdam on.
+    package var result: TransactionResult {
+        TransactionResult(
+            succeeded: succeeded, gasUsed: gasUsed, executionGas: executionGasUsed, stateGas: stateGasUsed, logs: logs)
     }
 }
 

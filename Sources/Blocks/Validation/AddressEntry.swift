@@ -110,7 +110,8 @@ package struct BlockAddresses {
             guard transaction.feePayer != nil || !receipts[position].logs.isEmpty else { continue }
             var others: Set<Address> = Set(receipts[position].logs.map(\.address))
             if let payer = transaction.feePayer { others.insert(payer) }
-            for address in others.subtracting([sender, target]).sorted() {
+            // No contract emits the logs of transfers (EIP-7708).
+            for address in others.subtracting([sender, target, SystemAddress.caller]).sorted() {
                 entries.append(AddressEntry(address, height: height, position: position))
             }
         }
@@ -122,7 +123,11 @@ package struct BlockAddresses {
     }
 
     /// False if the transaction can have changed only the accounts that it names.
-    package func runsCode(at position: Int) -> Bool { gasUsed(at: position) > GasSchedule.transaction }
+    package func runsCode(at position: Int) -> Bool {
+        let gas: Gas = gasUsed(at: position)
+        // From Amsterdam on, less than a payment's gas is enough for SELFDESTRUCT, which then leaves a log.
+        return gas > GasSchedule.transaction || (gas < GasSchedule.transaction && !receipts[position].logs.isEmpty)
+    }
 
     package var runsCode: Bool { starts.indices.dropLast().contains(where: runsCode(at:)) }
 
@@ -168,7 +173,7 @@ package struct BlockAddresses {
             case .balance(SystemAddress.rewards, _, _): break
             case .balance, .nonce: if isOfCode { changes.append((position, false)) }
             case .code(_, _, let code): if isOfCode { changes.append((position, !code.isEmpty && !isDelegation(code))) }
-            case .storageWrite, .storageRead, .touched: break
+            case .storageWrite, .storageRead, .touched, .result: break
             }
         }
         add(&changes, of: current)

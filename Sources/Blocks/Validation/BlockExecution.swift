@@ -53,6 +53,11 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     /// Gas that is left for transactions.
     public var gasLeft: Gas { gasCapacity > gasUsed ? gasCapacity - gasUsed : 0 }
 
+    /// Whether not even the cheapest transaction fits.
+    public var isFull: Bool {
+        gasLeft < (block.fork < .amsterdam ? GasSchedule.transaction : AmsterdamGas.transaction)
+    }
+
     public mutating func nonce(of sender: Address) throws(State.Failure) -> UInt64 {
         try journal.peek(sender)?.nonce ?? 0
     }
@@ -88,6 +93,8 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         }
         let environment = Environment(
             block: block, origin: message.caller, gasPrice: block.baseFeePerGas, natives: natives)
+        var message: CallMessage = message
+        journal.prepare(systemCall: &message, in: block)
         let outcome = try journal.run(message, in: environment, on: machine)
         let effects = journal.closeTransaction()
         accesses.add(effects)
@@ -125,8 +132,8 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         senders.append(sender)
         receipts.append(
             Receipt(
-                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: gas.paid,
-                logs: outcome.effects.logs.map { Log(address: $0.address, topics: $0.topics, data: $0.data) }))
+                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: gas.paid, logs: outcome.logs))
+        if block.fork >= .amsterdam { accesses.add(.result(index: BlockAccessIndex(receipts.count), outcome.result)) }
         return outcome
     }
 

@@ -33,6 +33,8 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case supply
     /// The block and the state that it reads are too large for a fault proof (`BlockBounds`).
     case witnessSize
+    /// The header does not have the hash of the access list in the form of EIP-7928.
+    case blockAccessListHash
 }
 
 /// The rule that a block breaks, with both values: what the rules demand and what the block has.

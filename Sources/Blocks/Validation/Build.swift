@@ -117,14 +117,15 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
                 ?? prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
             baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent),
             excessBlobGas: chain.rules.excessBlobGas(after: parent, runLength: parentExtension.runLength),
-            parentBeaconBlockRoot: overridden.beaconRoot ?? .zero)
+            parentBeaconBlockRoot: overridden.beaconRoot ?? .zero, blockAccessListHash: chain.rules.emptyAccessListHash,
+            slotNumber: chain.rules.slotNumber)
         transactionRules = TransactionRules(header, under: chain.rules)
         execution = try BlockExecution(header, cheats, on: chain, reading: ledger)
         execution.reserve(transactions: request.candidates.count)
         encodedBytes = cheats.overrides.reduce(Self.frameBytesMax) { $0 + $1.weight }
     }
 
-    var isFull: Bool { execution.gasLeft < GasSchedule.transaction || gasUsed >= request.gasBudget ?? .max }
+    var isFull: Bool { execution.isFull || gasUsed >= request.gasBudget ?? .max }
 
     var gasUsed: Gas { execution.gasUsed }
 
@@ -230,6 +231,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
         header.logsBloom = Receipt.bloom(of: outcome.receipts)
         header.gasUsed = outcome.gasUsed
         if chain.rules.blobs != nil { header.blobGasUsed = Block.blobGas(of: transactions) }
+        if header.blockAccessListHash != nil { header.blockAccessListHash = outcome.accessList.ethereumHash }
         header.extraData = blockExtension.hash.bytes
         let block = Block(header: header, transactions: transactions, extension: blockExtension)
         return ValidatedBlock(block: block, outcome: outcome)

@@ -17,6 +17,7 @@ public func checkHeader(
         .extraData, header.extraData == blockExtension.hash.bytes, expected: "\(blockExtension.hash)",
         found: header.extraData.hex)
     try checkFixedFields(header, blockExtension, hasBlobs: chain.rules.blobs != nil)
+    try checkAmsterdamFields(header, under: chain.rules)
     try checkNextCouncil(blockExtension, after: council, on: chain)
     try require(
         .timestamp, header.timestamp == blockExtension.timestampMilliseconds / 1_000,
@@ -132,6 +133,19 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand(
         "extension version", blockExtension.version,
         blockExtension.expectedVersion)
+}
+
+/// A header has both of Amsterdam's fields, or neither before that hardfork.
+private func checkAmsterdamFields(_ header: Header, under rules: ChainRules) throws(BlockFault) {
+    func text(_ slot: UInt64?) -> String { slot.map { "slotNumber \($0)" } ?? "no slotNumber" }
+    try require(
+        .fixedFields, header.slotNumber == rules.slotNumber, expected: text(rules.slotNumber),
+        found: text(header.slotNumber))
+    let isDue: Bool = rules.hardfork >= .amsterdam
+    try require(
+        .fixedFields, (header.blockAccessListHash != nil) == isDue,
+        expected: isDue ? "a blockAccessListHash" : "no blockAccessListHash",
+        found: header.blockAccessListHash.map { "\($0)" } ?? "none")
 }
 
 /// The block pays the proposer of the round in which it was first proposed, and that round is not above the bound.

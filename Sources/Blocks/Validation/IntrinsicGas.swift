@@ -5,7 +5,7 @@ public import Primitives
 /// What Amsterdam charges a transaction before it runs (EIP-2780, EIP-7976, EIP-7981).
 extension AmsterdamGas {
     /// Recovering the sender, and reading and writing its account.
-    fileprivate static let transaction: Gas = 12_000
+    static let transaction: Gas = 12_000
     /// Writing the recipient's balance, and the transfer's log.
     fileprivate static let transactionValue: Gas = 6_000
     /// Each byte of data towards the floor. Each byte of an access list always costs this.

@@ -56,7 +56,7 @@ public struct TransactionReplay: Sendable {
         guard let difference else { return nil }
         return BlockFault(
             rule: .accessListRoot,
-            expected: "\(difference.field) of \(difference.address): \(difference.expectedText)",
+            expected: "\(difference.subject): \(difference.expectedText)",
             found: difference.foundText, transactionIndex: position)
     }
 }
@@ -127,6 +127,7 @@ extension TransactionReplay {
         for change in merged.accounts {
             appendAccesses(of: change, at: index, to: &accesses) { journal.addedCode($0) ?? [] }
         }
+        if subject.header.blockAccessListHash != nil { accesses.append(.result(index: index, outcome.result)) }
         self.outcome = .success(outcome)
         position = subject.position
         writes = accesses.filter { $0.index != nil }.sorted { $0.key < $1.key }

@@ -207,7 +207,10 @@ private struct TransactionRun {
         journal.warm(sender)
         if context.block.fork >= .shanghai { journal.warm(context.block.beneficiary) }
         if let recipient = transaction.to { journal.warm(recipient) }
-        if context.policy.takesKlaytn, transaction.gasLimit > GasSchedule.transaction {
+        // Before Amsterdam, a transfer's gas is not enough to run any code.
+        if context.policy.takesKlaytn,
+            transaction.gasLimit > GasSchedule.transaction || context.block.fork >= .amsterdam
+        {
             if let payer = transaction.feePayer { journal.warm(payer) }
             for precompile in Self.klaytnPrecompiles { journal.warm(precompile) }
         }

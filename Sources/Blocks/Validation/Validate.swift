@@ -226,10 +226,16 @@ private func run<Ledger: LedgerReader>(
 
 /// Compares what came of the transactions with what the header and the extension say.
 package func checkEffects(_ effects: BlockEffects, of block: Block) throws(BlockFault) {
+    if let hash = block.header.blockAccessListHash {
+        // The list has each transaction's gas and logs. It comes first, because its faults have the smallest proofs.
+        try require(.accessListRoot, block.extension.accessListRoot, is: effects.accessList.root)
+        try require(.blockAccessListHash, hash, is: effects.accessList.ethereumHash)
+    }
     try require(.gasUsed, block.header.gasUsed, is: effects.gasUsed)
     let bloom = Receipt.bloom(of: effects.receipts)
     try require(
         .logsBloom, block.header.logsBloom == bloom, expected: bloom.bytes.hex, found: block.header.logsBloom.bytes.hex)
     try require(.receiptsRoot, block.header.receiptsRoot, is: Receipt.root(of: effects.receipts))
+    guard block.header.blockAccessListHash == nil else { return }
     try require(.accessListRoot, block.extension.accessListRoot, is: effects.accessList.root)
 }

@@ -166,6 +166,7 @@ extension BlockAccess? {
         case .balance(_, _, let balance): balance.inKLAY
         case .nonce(_, _, let nonce): "\(nonce)"
         case .code(_, _, let code): code.isEmpty ? "no code" : "\(code.count.counted("byte")) of code"
+        case .result(_, let result): result.text(versus: nil)
         case .storageRead, .touched, nil: "nothing"
         }
     }

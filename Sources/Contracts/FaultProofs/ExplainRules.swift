@@ -47,6 +47,7 @@ extension BlockRule {
         case .receiptsRoot: "the receipts root in the header must match the results of the transactions"
         case .logsBloom: "the logs bloom in the header must match the logs of the transactions"
         case .accessListRoot: "the block access list must record exactly what each transaction changed"
+        case .blockAccessListHash: "the header must have the hash of the block access list (EIP-7928)"
         case .supply: "the total supply may only change by minting and burning"
         }
     }
@@ -93,6 +94,7 @@ extension BlockRule {
         case .receiptsRoot: "its receipts root does not match its transactions"
         case .logsBloom: "its logs bloom does not match its transactions"
         case .accessListRoot: "its access list does not match its transactions"
+        case .blockAccessListHash: "its access list hash does not match its access list"
         case .supply: "it changes the total supply without minting or burning"
         }
     }
@@ -110,6 +112,7 @@ extension BlockRule {
         case .stateRoot: "Re-executing its transactions gives a different state root than the one in its header."
         case .accessListRoot: "Re-executing its transactions gives different changes than the block lists."
         case .receiptsRoot, .logsBloom: "Re-executing its transactions gives receipts that do not match its header."
+        case .blockAccessListHash: "The access list hash in its header does not match the access list of the block."
         case .transactionsRoot: "The transactions root in its header does not match the transactions in its body."
         case .extraData: "The extension hash in its header does not match the extension of the block."
         default: "Expected \(expected), but the block has \(found)."

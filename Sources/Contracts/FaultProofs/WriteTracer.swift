@@ -82,7 +82,7 @@ struct WriteTracer: Tracer {
                 && (call.from == account || call.to == account)
         case .code(let account, _, _): isCreation && call.to == account
         case .nonce(let account, _, _): isCreation && (call.to == account || call.from == account)
-        case .storageWrite, .storageRead, .touched: false
+        case .storageWrite, .storageRead, .touched, .result: false
         }
     }
 

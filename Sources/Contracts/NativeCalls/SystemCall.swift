@@ -169,12 +169,10 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     package mutating func transfer(_ amount: UInt256, to recipient: Address) throws(Failure) {
         try chargeGift(of: amount, to: recipient)
         guard !amount.isZero else { return }
-        var own = try read(address) ?? Account()
-        try require(own.balance >= amount, "it has \(own.balance) peb, and should give \(amount)")
-        own.balance -= amount
+        let balance: UInt256 = try read(address)?.balance ?? 0
+        try require(balance >= amount, "it has \(balance) peb, and should give \(amount)")
         do throws(State.Failure) {
-            try journal.setAccount(address, to: own)
-            try journal.credit(recipient, amount)
+            try journal.transfer(amount, from: address, to: recipient, at: block.fork)
         } catch {
             throw .unreadable(error)
         }

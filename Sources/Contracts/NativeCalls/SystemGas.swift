@@ -1,6 +1,9 @@
 package import Primitives
 
-/// What native contracts pay. Where bytecode does the same by an opcode, the price is the opcode's.
+/// What native contracts pay. Where bytecode does the same by an opcode, the price is the opcode's under Osaka.
+///
+/// The prices are the same under every hardfork, and include no state gas (EIP-8037): the contracts' limits and prepaid
+/// amounts are derived from them.
 package enum SystemGas {
     /// To find the function and to carry arguments and results. A call of a view takes 5 µs (release, Zen 3 at
     /// 2.45 GHz), so that contracts do 100 Mgas/s at the least; the precompiled ECRECOVER does 60.

@@ -124,7 +124,7 @@ extension BlockRule {
     var needsState: Bool {
         switch self {
         case .gasUsed, .nonce, .balance, .blockGas, .senderNotEOA, .stateRoot, .receiptsRoot, .logsBloom,
-            .accessListRoot:
+            .accessListRoot, .blockAccessListHash:
             true
         default: false
         }

@@ -49,6 +49,7 @@ extension LabRun {
         rules.rewardSplit = settings.rewardSplit ?? rules.rewardSplit
         if let entry = settings.hardfork?.entry { rules.features.append(entry) }
         rules.codeBytesMax = settings.codeBytesMax ?? rules.hardfork.codeBytesMax
+        rules.canHaveChildren = rules.hardfork.childrenProblem == nil
         if rules.hardfork < .london { rules.hasFixedBaseFee = true }
         // Other scenarios keep their genesis, and with it their runs.
         if needsBlobs, rules.hardfork >= .cancun {

@@ -24,7 +24,7 @@ import Trie
                     case .nonce(_, _, let value): nonce = value
                     case .code(_, _, let value): code = value
                     case .storageWrite(_, let slot, _, let value): slots[slot] = value
-                    case .storageRead, .touched: break
+                    case .storageRead, .touched, .result: break
                     }
                 }
                 #expect(try list.balance(of: address, before: index) == balance)

@@ -182,7 +182,7 @@ class Options(unittest.TestCase):
 class Hardforks(unittest.TestCase):
     def test_each_has_its_opcodes_and_precompiles(self):
         # TLOAD is Cancun's, the BLS addition of two points at infinity Prague's, and CLZ Osaka's.
-        for name, count in [("berlin", 0), ("Shanghai", 0), ("cancun", 1), ("prague", 2), ("osaka", 3)]:
+        for name, count in [("berlin", 0), ("Shanghai", 0), ("cancun", 1), ("prague", 2), ("osaka", 3), ("amsterdam", 3)]:
             process, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--hardfork", name)
             runs = [rpc("eth_sendTransactionSync", {"data": code})["status"] == "0x1" for code in ("0x5f5c", "0x5f1e")]
             has_bls = rpc("eth_call", {"to": f"0x{0xb:040x}", "data": "0x" + "00" * 256}) != "0x"
@@ -190,7 +190,7 @@ class Hardforks(unittest.TestCase):
             stop(process)
 
     def test_an_unsupported_one_is_refused(self):
-        for name in ("frontier", "Byzantium", "petersburg", "bpo3", "bpo5", "amsterdam"):
+        for name in ("frontier", "Byzantium", "petersburg", "bpo3", "bpo5", "atlantis"):
             done = run("anvil", *ONE_NODE, "--hardfork", name)
             self.assertEqual((done.returncode, name in done.stderr, "istanbul to osaka" in done.stderr), (64, True, True), done.stderr)
 

@@ -55,6 +55,19 @@ public struct Journal<State: StateReader>: ~Copyable {
         overlay.debit(index, amount)
     }
 
+    /// Moves `amount` peb, with a log from Amsterdam on (EIP-7708).
+    ///
+    /// - Precondition: `payer` has that much.
+    package mutating func transfer(
+        _ amount: UInt256, from payer: Address, to recipient: Address, at fork: Fork
+    ) throws(State.Failure) {
+        let source: Int = try loaded(payer)
+        let target: Int = try loaded(recipient)
+        guard fork < .amsterdam else { return overlay.transferWithLog(amount, from: source, to: target) }
+        overlay.debit(source, amount)
+        overlay.credit(target, amount)
+    }
+
     // MARK: Storage
 
     /// The word in `slot` as it is now. Reading it in this way leaves no trace in the access list.

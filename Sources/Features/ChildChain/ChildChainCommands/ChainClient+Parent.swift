@@ -27,7 +27,8 @@ extension ChainClient {
         guard try await !code(of: SystemAddress.chainRegistry, at: .latest).isEmpty else {
             throw .failed(
                 "chain \(chainID) cannot have child chains",
-                reason: "\"children\" is not set to true in its manifest or genesis")
+                reason: try await self.genesis().rules.hardfork.childrenProblem
+                    ?? "\"children\" is not set to true in its manifest or genesis")
         }
         let chains = try await withAncestors()
         let root = chains[0]

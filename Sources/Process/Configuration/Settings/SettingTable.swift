@@ -174,7 +174,7 @@ public final class SettingTable: Sendable {
 
     public let children: NetworkSetting<Bool> = .init(
         "children", .bool, default: true,
-        "Whether the chain accepts [child chains](../features/child-chains.md)",
+        "Whether the chain accepts [child chains](../features/child-chains.md). Under Amsterdam it cannot",
         option: .init(
             "children", implies: "true",
             help:

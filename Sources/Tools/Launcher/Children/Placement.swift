@@ -37,10 +37,13 @@ extension TestnetManifest {
         if self.alloc.contains(where: { !$0.balance.isZero }) { throw refuse("alloc") }
     }
 
+    /// Under a hardfork that allows no child chains, `children` is off unless the user has asked for it.
+    var acceptsChildren: Bool { self.children && (self.hardfork.childrenProblem == nil || isChosen(\.children)) }
+
     /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
     func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
         // Only the overrides concern a chain that stands alone and has no economy.
-        let needsAll = self.children || self.parent != nil || self.economy != nil
+        let needsAll = acceptsChildren || self.parent != nil || self.economy != nil
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
             // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.

@@ -53,6 +53,7 @@ extension Provision {
         guard manifest.shards != nil else { return }
         let obstacles: [(applies: Bool, reason: String)] = [
             (manifest.parent != nil || manifest.parentNode != nil, "a child chain cannot have shards"),
+            (manifest.hardfork != .osaka, "shards need the hardfork Osaka"),
             (!manifest.children, "shards are child chains, and \"children\" is false"),
             (manifest.emulation.isEnabled, "shards need blocks at a fixed interval, so leave out like and automine"),
             (manifest.blockTime < shardBlockTimeMin, "shards need a block time of at least \(shardBlockTimeMin.text)"),

@@ -136,7 +136,7 @@ package struct GenesisReplacement: Sendable {
             old.rules.features.filter { !replaced.contains($0.name) }
             + manifest.options.filter { replaced.contains($0.name) }
         (rules.chainID, rules.canHaveChildren, rules.hasFixedBaseFee) = (
-            manifest.chainID, manifest.children, manifest.isWithoutFees
+            manifest.chainID, manifest.acceptsChildren, manifest.isWithoutFees
         )
         if rules.transactionGasMax >= old.gasLimit {
             rules.transactionGasMax = max(
