@@ -14,8 +14,8 @@ ADDRESSES = [key.public_key.to_address() for key in KEYS]
 FIELDS = [
     "parentHash", "reward", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom", "blockScore", "blockscore",
     "number", "gasUsed", "timestamp", "timestampFoS", "extraData", "governanceData", "voteData", "baseFeePerGas",
-    "randomReveal", "mixHash", "future"]
-NUMBERS = {"blockScore", "blockscore", "number", "gasUsed", "timestamp", "timestampFoS", "baseFeePerGas"}
+    "randomReveal", "mixHash", "blobGasUsed", "excessBlobGas", "vrank", "future"]
+NUMBERS = {"blockScore", "blockscore", "number", "gasUsed", "timestamp", "timestampFoS", "baseFeePerGas", "blobGasUsed", "excessBlobGas"}
 
 
 def raw(text):
@@ -26,7 +26,12 @@ def text(data):
     return "0x" + data.hex()
 
 
-def seal(block, committers, proposer=None, listed=None):
+def commits(digest, committers, signed_round=None):
+    message = digest + b"\2" + (b"" if signed_round is None else bytes([signed_round]))
+    return [KEYS[index].sign_msg(message).to_bytes() for index in committers]
+
+
+def seal(block, committers, proposer=None, listed=None, signed_round=None):
     """Replaces the committers' seals. With `proposer`, the header is signed again too, as it must be after a change."""
     extra = raw(block["extraData"])
     validators, signature, _ = rlp.decode(extra[32:])
@@ -35,12 +40,15 @@ def seal(block, committers, proposer=None, listed=None):
 
     def digest(signed):
         header = {**block, "extraData": text(extra[:31] + b"\0" + rlp.encode([validators, signed, []]))}
+        if header.get("vrank") == "0x":
+            del header["vrank"]
         return keccak(rlp.encode([int(header[key], 16) if key in NUMBERS else raw(header[key]) for key in FIELDS if key in header]))
 
     if proposer is not None:
         signature = KEYS[proposer].sign_msg(digest(b"")).to_bytes()
-    commits = [KEYS[index].sign_msg(digest(signature) + b"\2").to_bytes() for index in committers]
-    block.update(hash=text(digest(signature)), extraData=text(extra[:32] + rlp.encode([validators, signature, commits])))
+    seals = commits(digest(signature), committers, signed_round)
+    vanity = extra[:32] if signed_round is None else extra[:31] + bytes([signed_round])
+    block.update(hash=text(digest(signature)), extraData=text(vanity + rlp.encode([validators, signature, seals])))
 
 
 def vote(voter, action, *targets):
@@ -68,7 +76,7 @@ class Node:
             "governance": {"governanceMode": mode, "governingNode": ADDRESSES[0], **(governance or {})}, **config}}
         return node
 
-    def add(self, committers=(0, 1, 2), proposer=0, listed=range(4), gas=None, **fields):
+    def add(self, committers=(0, 1, 2), proposer=0, listed=range(4), gas=None, signed_round=None, **fields):
         """Appends a block. With `gas`, it has one transfer that uses so much."""
         height, empty, bloom = len(self.blocks), text(keccak(b"")), text(bytes(256))
         block = {
@@ -83,7 +91,7 @@ class Node:
                 "from": ADDRESSES[0], "signatures": [{"V": "0x31", "R": "0x1", "S": "0x1"}], "hash": root}])
             self.answers["klay_getTransactionReceipt", root] = {"status": "0x1", "gasUsed": hex(gas), "logsBloom": bloom, "logs": []}
         block.update(fields)
-        seal(block, committers, proposer, listed)
+        seal(block, committers, proposer, listed, signed_round)
         self.blocks.append(block)
         return block
 

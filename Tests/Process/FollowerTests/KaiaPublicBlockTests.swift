@@ -1,4 +1,5 @@
 import Chain
+import EthereumChain
 import Fixtures
 import Foundation
 import JSON
@@ -39,7 +40,8 @@ struct KaiaPublicBlockTests {
         for (name, json, header) in samples where header.number > 0 {
             let size = try #require(json["committeeSize"])
             let parameters = KaiaParameters { $0 == .committeeSize ? (size.isNull ? .integer(22) : size) : nil }
-            let genesis = KaiaGenesis(chainID: 1, parameters: parameters, forks: [:], extraData: nil, timestamp: 0)
+            let genesis = KaiaGenesis(
+                chainID: 1, parameters: parameters, schedule: KaiaSchedule(chainID: 1), extraData: nil, timestamp: 0)
             let parent = samples.first { $0.header.hash == header.parentHash }?.header
             let council = try header.listed + addresses(json["block"]?["committee"])
             let watch = KaiaWatch(genesis, after: parent ?? header, council: council, parameters: parameters)

@@ -17,7 +17,7 @@ extension Follower {
             audit.trust(advised)
         }
         // A node that has pruned the block's state cannot help, but another one may.
-        let isKnown: Bool = watch.genesis.unknownRules(at: watch.next, unknownField: block.unknownField) == nil
+        let isKnown: Bool = watch.genesis.schedule.unknownRules(at: watch.next, unknownField: block.unknownField) == nil
         let isLastNode: Bool = isKnown && haveOthersFailed(than: source)
         if isLastNode, advised == nil { try await assumeCommittee(of: block.header, audit, source) }
         for flaw in audit.watch.flaws(of: block) {
@@ -26,9 +26,7 @@ extension Follower {
             if try report(flaw, of: block, audit.watch, audit, node) { try stop(at: prepared) }
             guard flaw.kind == .seals else { continue }
             // An invented block must not enter the history, where its votes would change the council.
-            let signers: Set<Address> = await KaiaBranch(block.header, from: node).signers(
-                among: audit.watch.council.members)
-            if signers.count < audit.watch.quorum(for: block.header) { return turnToNextNode() }
+            if !audit.watch.isSealed(await KaiaBranch(block.header, from: node)) { return turnToNextNode() }
         }
         try await concede(prepared, source)
         try await compareKaiaNodes(audit)
@@ -94,7 +92,7 @@ extension Follower {
             var advised: KaiaWatch = watch
             advised.trust(
                 council: try await node.kaiaCouncil(at: height),
-                committee: try await node.kaiaCommittee(at: height)?.count,
+                committee: try await node.kaiaCommittee(at: height),
                 parameters: try await node.kaiaParameters(at: height), for: block.header)
             if !isDoubtful(advised) { return advised }
         }

@@ -81,7 +81,7 @@ extension Follower {
         guard header.hash != ours.hash else { return outcome }
         let finding: Discrepancy = .init(
             historyAt: ours.number, checked: ours.hash, toldNow: header.hash, by: node.name)
-        try await judgeFork(finding, from: (ours, watch.council.members, watch.quorum(for: ours)), audit, node)
+        try await judgeFork(finding, from: (ours, watch.members(for: ours), watch.quorum(for: ours)), audit, node)
         return outcome
     }
 
@@ -98,6 +98,13 @@ extension Follower {
             try audit.flush()
             let stored: KaiaAudit.Record? = try audit.record(at: height)
             guard let record = known ?? stored else { return report(finding) }
+            let isPermissionless: Bool = audit.watch.genesis.schedule.isActive(.permissionless, at: height)
+            if isPermissionless, try isUndecided(header, against: record, audit) {
+                doubt = Doubt(
+                    at: height, "\(node.name) has another block, and the seals do not decide between the two",
+                    cause: KaiaWatch.listDoubt)
+                return
+            }
             guard let header else { return reportUnlessUndecided(finding, against: record, audit) }
             guard header.hash == finding.block, header.parentHash == record.header.parentHash else {
                 return report(finding)
@@ -106,6 +113,7 @@ extension Follower {
             if rival.signers(among: record.members).count >= record.quorum {
                 return report(try await conflict(finding, between: record, and: rival, audit))
             }
+            guard !isPermissionless else { return reportUnlessUndecided(finding, against: record, audit) }
             // Both histories have the parent, so its list does not depend on any node's word.
             let listed: Set<Address> = Set(try audit.header(at: height - 1)?.listed ?? [])
             guard network.start > 0, rival.signers(among: listed).count >= KaiaCouncil.quorum(of: listed.count) else {
@@ -118,6 +126,21 @@ extension Follower {
         } catch {
             throw .disk(error)
         }
+    }
+
+    /// Whether a Permissionless block with too few seals for a conflict may still be the network's, because the two
+    /// blocks list different committees.
+    private func isUndecided(_ other: KaiaHeader?, against record: KaiaAudit.Record, _ audit: KaiaAudit)
+        throws(StorageError) -> Bool
+    {
+        let previous: KaiaCommittee = .init(try audit.header(at: record.header.number - 1)?.listed ?? [])
+        let isProven: Bool =
+            record.members == previous.members
+            || previous.hasQuorum(in: record.header.committers(among: previous.members))
+        guard let other else { return !isProven }
+        guard Set(other.listed) != record.members, other.committers(among: record.members).count < record.quorum
+        else { return false }
+        return !isProven || previous.hasHonestMember(in: other.committers(among: previous.members))
     }
 
     /// A block that only a committee of unproven size has sealed does not refute another node's block.

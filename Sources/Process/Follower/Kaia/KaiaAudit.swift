@@ -40,7 +40,7 @@ final class KaiaAudit: ChainAudit {
     var next: Height { watch.next }
     var firstState: Height? { nil }
     var depth: Height { 0 }
-    var doubtAboutEncoding: String? { network.genesis.unknownRules(at: next)?.description }
+    var doubtAboutEncoding: String? { network.genesis.schedule.unknownRules(at: next)?.description }
 
     var trusted: [String] {
         var items: [String] = watch.council.contested.sorted().map {
@@ -50,12 +50,17 @@ final class KaiaAudit: ChainAudit {
             items.append(
                 "the parameters of the GovParam contract: a node is asked only when a block needs other values")
         }
+        if network.genesis.schedule.isActive(.permissionless, at: next - 1) {
+            items.append(
+                "that contracts chose the committees that Permissionless blocks list: each change has only the seals "
+                    + "of earlier validators")
+        }
         if firstTrusting > 0 {
             items.append(
-                "a node's council, committee size or parameters, without which block \(firstTrusting) would not pass")
+                "a node's council, committee or parameters, without which block \(firstTrusting) would not pass")
         }
         if unverified != nil {
-            items.append("the committee's size or the base fee of each unverified block, as its own header states it")
+            items.append("the committee or the base fee of each unverified block, as its own header states it")
         }
         return items
     }
@@ -71,9 +76,9 @@ final class KaiaAudit: ChainAudit {
         guard let block = prepared.kaia else { preconditionFailure("a block of another network") }
         let header: KaiaHeader = block.header
         guard header.parentHash == watch.parent.hash else { throw .flawed(.detached) }
-        if let unknown = network.genesis.unknownRules(at: next) { throw .beyond(unknown.description) }
+        if let unknown = network.genesis.schedule.unknownRules(at: next) { throw .beyond(unknown.description) }
         if !concedes, let flaw = watch.flaws(of: block).first { throw .flawed(flaw) }
-        let members: [Address] = watch.council.members.sorted()
+        let members: [Address] = watch.members(for: header).sorted()
         do throws(StorageError) {
             if !isStopped { try keep(header, members) }
         } catch {
@@ -85,7 +90,7 @@ final class KaiaAudit: ChainAudit {
                 validators: members)
         }
         tally.count(transactions: (try? block.content?.get())?.transactionCount ?? 0, private: 0, seals)
-        if isStopped, rejected == nil { rejected = (header, watch.council.members, watch.quorum(for: header)) }
+        if isStopped, rejected == nil { rejected = (header, Set(members), watch.quorum(for: header)) }
         if let reason = watch.assumption(for: header) {
             unverified = unverified ?? UnverifiedBlocks(at: next, reason)
             unverified?.add(next)

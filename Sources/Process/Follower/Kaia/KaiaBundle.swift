@@ -54,10 +54,14 @@ package struct KaiaBundle: Sendable {
         }
         // The seals of an altered header recover to random addresses, which its own list cannot contain.
         func members(_ branch: KaiaBranch) -> Set<Address> {
-            provesCouncil ? watch.council.members : Set(branch.headers.flatMap { $0.committers(among: $0.listed) })
+            provesCouncil
+                ? watch.members(for: branch.headers[0])
+                : Set(branch.headers.flatMap { $0.committers(among: $0.listed) })
         }
-        let needed: Int = provesCouncil ? watch.quorum(for: header) : max(1, quorum)
-        guard branches.allSatisfy({ $0.signers(among: members($0)).count >= needed }) else { throw .unsealed }
+        func isSealed(_ branch: KaiaBranch) -> Bool {
+            provesCouncil ? watch.isSealed(branch) : branch.signers(among: members(branch)).count >= max(1, quorum)
+        }
+        guard branches.allSatisfy(isSealed) else { throw .unsealed }
         let (one, other) = (branches[0], branches[branches.count - 1])
         let signers: Set<Address> = one.doubleSigners(with: other, among: members(one).intersection(members(other)))
         var (rule, reason) = (
@@ -65,7 +69,7 @@ package struct KaiaBundle: Sendable {
         )
         if accused.count == 1 {
             guard let flaw = watch.ruleFlaw(of: header) else { throw .validHeader }
-            if let cause = flaw.doubt ?? genesis.unknownRules(at: header.number)?.description {
+            if let cause = flaw.doubt ?? genesis.schedule.unknownRules(at: header.number)?.description {
                 throw .doubtful(Doubt(at: header.number, flaw.reason, cause: cause))
             }
             (rule, reason) = (flaw.rule, flaw.reason)

@@ -1,6 +1,7 @@
 import Primitives
 
-/// The members of a Klaytn or Kaia council, as the votes in headers change them.
+/// The members of a Klaytn or Kaia council, as the votes in headers change them. Since the Permissionless
+/// hardfork, they are the committee of the latest block.
 struct KaiaCouncil: Sendable {
     private struct Vote {
         let voter: Address
@@ -32,7 +33,7 @@ struct KaiaCouncil: Sendable {
 
     init(_ members: [Address]) { self.members = Set(members) }
 
-    /// The number of seals with which a node imports a block. Newer validators collect more, but no hardfork says so.
+    /// The number of seals with which a node imports a block before the Permissionless hardfork.
     static func quorum(of committee: Int) -> Int { max(1, 2 * ((committee + 2) / 3) - 1) }
 
     /// Versions differ in whether the council of a block includes the effect of its vote on these addresses.

@@ -10,7 +10,7 @@ struct KaiaHeader: Sendable {
     enum Field: String, CaseIterable {
         case parentHash, reward, stateRoot, transactionsRoot, receiptsRoot, logsBloom, blockScore, number, gasUsed
         case timestamp, timestampFoS, extraData, governanceData, voteData
-        case baseFeePerGas, randomReveal, mixHash, blobGasUsed, excessBlobGas
+        case baseFeePerGas, randomReveal, mixHash, blobGasUsed, excessBlobGas, vrank
 
         static let requiredCount: Int = 14
         static let numbers: Set<Field> = [
@@ -24,11 +24,15 @@ struct KaiaHeader: Sendable {
     /// The encoding without the round and the committers' seals.
     let hashedEncoding: Bytes
     let hash: Hash32
-    /// The committee or the qualified validators, depending on the proposer's version. No node checks this list.
+    /// The committee or the qualified validators, depending on the proposer's version. Nodes check this list only
+    /// since the Permissionless hardfork.
     let listed: [Address]
     /// Nil for an invalid signature.
     let proposer: Address?
     let committers: [Address?]
+    /// The round that the committers have signed with the hash. Nil if no listed validator has signed one, as is the
+    /// case before the Permissionless hardfork.
+    let signedRound: UInt8?
 
     static let validatorsMax: Int = 4_096
     /// The last of these bytes is the round.
@@ -58,8 +62,20 @@ struct KaiaHeader: Sendable {
         (self.listed, hashedEncoding) = (listed, encoding(withSeal: seal))
         hash = keccak256(hashedEncoding)
         proposer = Self.signer(seal, of: keccak256(keccak256(encoding(withSeal: []))))
-        let digest: Hash32 = keccak256(hash.bytes + [Self.commitMessage])
-        committers = commits.map { Self.signer($0, of: digest) }
+        // The seals show their own form, so that a wrong hardfork height in a genesis is not taken for forged seals.
+        let round: UInt8 = extra[Self.vanityBytes - 1]
+        let isListed: (Address?) -> Bool = { $0.map(listed.contains) ?? false }
+        let first: [Address?] = Self.signers(of: commits.prefix(1), on: hash, round: nil)
+        let withRound: [Address?] = first.allSatisfy(isListed) ? [] : Self.signers(of: commits, on: hash, round: round)
+        signedRound = withRound.contains(where: isListed) ? round : nil
+        committers =
+            signedRound == nil ? first + Self.signers(of: commits.dropFirst(), on: hash, round: nil) : withRound
+    }
+
+    /// The signer of each committer's seal, or nil for an invalid signature.
+    static func signers(of seals: some Sequence<Bytes>, on hash: Hash32, round: UInt8?) -> [Address?] {
+        let digest: Hash32 = keccak256(hash.bytes + [commitMessage] + (round.map { [$0] } ?? []))
+        return seals.map { signer($0, of: digest) }
     }
 
     /// Empty if the header lacks the field.
@@ -106,8 +122,6 @@ extension KaiaHeader {
     /// Reads an answer to `klay_getBlockByNumber`, and checks it against the hash in that answer.
     init(json: JSONValue, at height: Height) throws(RemoteFailure) {
         guard !json.isNull else { throw BlockSource.absent(height) }
-        // The field of the Permissionless hardfork is empty before it.
-        guard json["vrank"]?.string ?? "0x" == "0x" else { throw RemoteFailure(UnknownRules.headerField("vrank")) }
         do {
             self = try Self.read(try JSONReader(json))
         } catch {
@@ -127,6 +141,11 @@ extension KaiaHeader {
             values.append(try isNumber ? Bytes(rlp: reader.number(key).rlp) : reader.required(key, .data))
         }
         let named: Hash32 = try reader.required("hash", .hash)
+        if values.count == Field.allCases.count, values[values.count - 1].isEmpty {
+            // Proposers leave an empty vrank out of the encoding, but nodes also accept it there.
+            let header: KaiaHeader = try .init(values.dropLast())
+            if header.hash == named { return header }
+        }
         var header: KaiaHeader = try .init(values)
         // Nodes report a base fee of zero before Magma, but it can also be zero afterwards. The hash decides.
         while header.hash != named, values.count > Field.requiredCount, values.removeLast().isEmpty {

@@ -6,34 +6,19 @@ package import Primitives
 package struct KaiaGenesis: Sendable {
     package let chainID: UInt64
     let parameters: KaiaParameters
-    /// Activation heights, by the name before "CompatibleBlock" in lower case.
-    private let forks: [String: Height]
-    package let unknownHardforks: [UnknownHardfork]
+    package let schedule: KaiaSchedule
     /// Nil if the file has only a configuration.
     let extraData: Bytes?
     private let timestamp: UInt64
 
-    private static let knownForks: Set<String> = [
-        "istanbul", "london", "ethtxtype", "magma", "kore", "shanghai", "cancun", "kip103", "kip160", "randao", "kaia",
-        "prague", "osaka",
-    ]
-
     package init(
-        chainID: UInt64, parameters: KaiaParameters, forks: [String: Height], extraData: Bytes?, timestamp: UInt64
+        chainID: UInt64, parameters: KaiaParameters, schedule: KaiaSchedule, extraData: Bytes?, timestamp: UInt64
     ) {
-        (self.chainID, self.parameters, self.forks) = (chainID, parameters, forks)
-        (self.extraData, self.timestamp) = (extraData, timestamp)
-        unknownHardforks = forks.filter { !Self.knownForks.contains($0.key) }.sorted { $0.key < $1.key }.map {
-            UnknownHardfork($0.key, from: .height($0.value))
-        }
-    }
-
-    func isActive(_ fork: String, at height: Height) -> Bool { forks[fork].map { $0 <= height } ?? false }
-
-    /// Why the rules of the block at `height` are unknown. Nil if they are known.
-    func unknownRules(at height: Height, unknownField: String? = nil) -> UnknownRules? {
-        // Kaia activates hardforks only by height.
-        UnknownRules(at: height, time: 0, unknownField: unknownField, among: unknownHardforks)
+        self.chainID = chainID
+        self.parameters = parameters
+        self.schedule = schedule
+        self.extraData = extraData
+        self.timestamp = timestamp
     }
 
     /// Starts at a node's block 0. Its hash cannot be computed from the file, because Kaia's accounts are not Ethereum's.
@@ -103,9 +88,11 @@ public struct KaiaNetwork: Sendable {
                 "the accounts of block 0: only its validators, time and parameters were compared with the genesis"
             ]
         } else {
+            // Since the Permissionless hardfork, the block itself lists its committee.
+            let isListed: Bool = genesis.schedule.isActive(.permissionless, at: height)
             trusted = [
                 "block \(height) and its history: its hash comes from \(hash == nil ? origin : "--from")",
-                "the council and the parameters at block \(height): they come from \(origin)"
+                "\(isListed ? "" : "the council and ")the parameters at block \(height): they come from \(origin)"
                     + (ignored.isEmpty ? "" : ", and not from \(ignored)"),
             ]
         }

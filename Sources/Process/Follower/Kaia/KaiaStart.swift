@@ -1,3 +1,4 @@
+import EthereumChain
 import JSON
 import Primitives
 
@@ -17,12 +18,16 @@ struct KaiaStart {
         (self.node, self.header) = (node.name, header)
         let height: Height = header.number
         guard height > 0 else { return }
-        guard let members = try await node.kaiaCouncil(at: height) else {
-            throw RemoteFailure(.absent, "it does not return the council of block \(height)")
-        }
-        council = Set(members)
-        guard includes(([header.proposer] + header.committers).compactMap(\.self)) else {
-            throw RemoteFailure(.unverifiable, "its council lacks a signer of block \(height)")
+        if genesis.schedule.isActive(.permissionless, at: height) {
+            council = Set(header.listed)
+        } else {
+            guard let members = try await node.kaiaCouncil(at: height) else {
+                throw RemoteFailure(.absent, "it does not return the council of block \(height)")
+            }
+            council = Set(members)
+            guard includes(([header.proposer] + header.committers).compactMap(\.self)) else {
+                throw RemoteFailure(.unverifiable, "its council lacks a signer of block \(height)")
+            }
         }
         parameters = try await node.kaiaParameters(at: height)
         let epochStart: Height = height - 1 - (height - 1) % genesis.parameters.updated(by: parameters).epoch

@@ -37,13 +37,19 @@ struct KaiaWatch: Sendable {
     }
 
     var next: Height { parent.number + 1 }
+    var isPermissionless: Bool { genesis.schedule.isActive(.permissionless, at: next) }
     private var voted: KaiaParameters { genesis.parameters.updated(by: adopted) }
     var parameters: KaiaParameters { parameterDoubt == nil ? voted : voted.updated(by: reported) }
 
     mutating func advance(to header: KaiaHeader) {
-        council.countVote(in: header, under: parameters)
+        if genesis.schedule.isActive(.permissionless, at: header.number) {
+            council = KaiaCouncil(header.listed)
+        } else {
+            council.countVote(in: header, under: parameters)
+        }
         if header.number.isMultiple(of: voted.epoch) { schedule(header) }
         parent = header
+        if isPermissionless { reportedCommittee = nil }
         for change in changes where change.height <= next {
             (adopted, reported) = (adopted.updated(by: change.parameters), nil)
         }
@@ -56,13 +62,17 @@ struct KaiaWatch: Sendable {
         if voted.updated(by: announced).epoch != voted.epoch { isDerived = false }
         guard !announced.values.isEmpty, voted.epoch < Height.max - header.number else { return }
         let height: Height = header.number + voted.epoch
-        changes.append((genesis.isActive("kore", at: height) ? height : height + 1, announced))
+        changes.append((genesis.schedule.isActive(.kore, at: height) ? height : height + 1, announced))
     }
 
     /// Takes a node's answers about `header`. Its committee size counts until the headers list other validators.
-    mutating func trust(council: [Address]?, committee: Int?, parameters: KaiaParameters?, for header: KaiaHeader) {
+    mutating func trust(council: [Address]?, committee: [Address]?, parameters: KaiaParameters?, for header: KaiaHeader)
+    {
         if let council { self.council.resolve(by: council) }
-        (reported, reportedCommittee) = (parameters, committee.map { ($0, header.listed) })
+        reported = parameters
+        reportedCommittee = committee.flatMap {
+            !isPermissionless || Set($0) == Set(header.listed) ? ($0.count, header.listed) : nil
+        }
         isCommitteeAssumed = false
     }
 
@@ -85,7 +95,7 @@ struct KaiaWatch: Sendable {
     /// Whether it is a base fee that a parameter in the state may explain. Nothing but the next base fee depends on it.
     func dependsOnState(_ flaw: BlockFlaw, of header: KaiaHeader) -> Bool {
         flaw.rule == KaiaHeader.Field.baseFeePerGas.rawValue && header.has(.baseFeePerGas)
-            && genesis.isActive("magma", at: next) && parameterDoubt != nil
+            && genesis.schedule.isActive(.magma, at: next) && parameterDoubt != nil
     }
 
     // MARK: Doubts
@@ -102,15 +112,24 @@ struct KaiaWatch: Sendable {
     }
 
     var committeeDoubt: String? {
-        guard voted.number(.policy) == 2, genesis.isActive("istanbul", at: next) else { return parameterDoubt }
+        guard voted.number(.policy) == 2, genesis.schedule.isActive(.istanbul, at: next) else { return parameterDoubt }
         return "the quorum depends on the validators' stakes, which only the state has"
     }
 
     private static let voteDoubt: String = "versions of Klaytn and Kaia count an earlier council vote differently"
+    static let listDoubt: String = "the committee changes here, and only the state of its contracts proves the new one"
+
+    private static func scheduleDoubt(_ hardfork: KaiaHardfork) -> String {
+        "the nodes run with another \(hardfork.rawValue)CompatibleBlock than the genesis has"
+    }
 
     // MARK: Seals
 
+    /// Those who may seal `header` as the next block.
+    func members(for header: KaiaHeader) -> Set<Address> { isPermissionless ? Set(header.listed) : council.members }
+
     func quorum(for header: KaiaHeader) -> Int {
+        if isPermissionless { return KaiaCommittee(header.listed).quorum }
         var size: Int = min(council.members.count, parameters.committeeSize)
         // The node's answer alone cannot lower the quorum: the sealed list must be as short.
         if committeeDoubt != nil, let reportedCommittee, reportedCommittee.listed == header.listed {
@@ -121,8 +140,34 @@ struct KaiaWatch: Sendable {
 
     /// The members that sealed the next block, if they are a quorum.
     func sealers(of header: KaiaHeader) -> [Address]? {
-        let sealers: Set<Address> = header.committers(among: council.members)
-        return sealers.count >= quorum(for: header) ? sealers.sorted() : nil
+        isSealed(KaiaBranch(header, [])) ? header.committers(among: members(for: header)).sorted() : nil
+    }
+
+    /// Whether the signers of a branch that starts with the next block are a quorum for that block.
+    func isSealed(_ branch: KaiaBranch) -> Bool {
+        let header: KaiaHeader = branch.headers[0]
+        return branch.signers(among: members(for: header)).count >= quorum(for: header)
+            && acceptsList(of: header, signedBy: branch.signers(among: council.members))
+    }
+
+    /// Anybody can list their own keys, so a changed committee needs seals of the previous one: a quorum, or else that
+    /// of one honest member and a node's confirmation.
+    private func acceptsList(of header: KaiaHeader, signedBy signers: Set<Address>) -> Bool {
+        guard members(for: header) != council.members else { return true }
+        if KaiaCommittee(council.members).hasQuorum(in: signers) { return true }
+        // Before the hardfork, the council also has members with too little stake to seal.
+        let previous: KaiaCommittee = .init(council.members.intersection(parent.listed))
+        return reportedCommittee?.listed == header.listed && previous.hasHonestMember(in: signers)
+    }
+
+    /// Set if the seals have the form of the other side of the Permissionless hardfork. A node cannot forge those.
+    private func hardforkFlaw(of header: KaiaHeader) -> BlockFlaw? {
+        guard isPermissionless != (header.signedRound != nil) else { return nil }
+        if isPermissionless, header.committers(among: council.members.union(header.listed)).isEmpty { return nil }
+        let forms: [String] = ["seals that cover the round", "seals without the round"]
+        let fault: SealFault = .init(
+            .seal, expected: forms[isPermissionless ? 0 : 1], found: forms[isPermissionless ? 1 : 0])
+        return BlockFlaw(fault, under: nil).doubted(Self.scheduleDoubt(.permissionless))
     }
 
     func sealFlaw(of header: KaiaHeader) -> BlockFlaw? {
@@ -130,36 +175,56 @@ struct KaiaWatch: Sendable {
             BlockFlaw(SealFault(rule, expected: expected, found: found), under: nil).doubted(doubt)
         }
         func doubt(about outsiders: [Address]) -> String? {
-            councilDoubt ?? (council.contested.isSuperset(of: outsiders) ? Self.voteDoubt : nil)
+            isPermissionless
+                ? nil : councilDoubt ?? (council.contested.isSuperset(of: outsiders) ? Self.voteDoubt : nil)
         }
+        if let flaw = hardforkFlaw(of: header) { return flaw }
         let signers: [Address] = header.committers.compactMap(\.self)
+        let members: Set<Address> = members(for: header)
         guard let proposer = header.proposer else { return flaw(.proposer, "a validator", "an invalid signature") }
         guard Set(signers).count == header.committers.count else {
             return flaw(.seal, "seals of different validators", "an invalid or repeated seal")
         }
-        guard council.members.contains(proposer) else {
+        guard members.contains(proposer) else {
             return flaw(.proposer, "a validator", "\(proposer)", doubt(about: [proposer]))
         }
-        let outsiders: [Address] = signers.filter { !council.members.contains($0) }
+        let outsiders: [Address] = signers.filter { !members.contains($0) }
         if let first = outsiders.first {
+            guard !isPermissionless else {
+                // A seal for another round recovers to a random address.
+                return flaw(
+                    .seal, "seals of the committee for its round", "a seal of a non-member or for another round")
+            }
             return flaw(.seal, "seals of the council", "a seal of the non-member \(first)", doubt(about: outsiders))
         }
         let needed: Int = quorum(for: header)
-        guard signers.count < needed else { return nil }
+        guard signers.count < needed else {
+            guard !acceptsList(of: header, signedBy: Set(signers)) else { return nil }
+            let previous: String = KaiaCommittee(council.members).quorum.counted("seal")
+            return flaw(
+                .quorum, "\(previous) of the previous validators", "\(council.members.intersection(signers).count)",
+                Self.listDoubt)
+        }
         let fewest: Int = KaiaCouncil.quorum(of: council.members.subtracting(council.contested).count)
         let cause: String? = committeeDoubt ?? (signers.count >= fewest ? Self.voteDoubt : nil)
-        return flaw(.quorum, needed.counted("seal"), "\(signers.count)", signers.isEmpty ? nil : cause)
+        return flaw(
+            .quorum, needed.counted("seal"), "\(signers.count)", signers.isEmpty || isPermissionless ? nil : cause)
     }
 
     // MARK: Rules
 
     /// A broken rule that validators check before they seal.
     func ruleFlaw(of header: KaiaHeader) -> BlockFlaw? {
-        for (fork, field) in [("magma", KaiaHeader.Field.baseFeePerGas), ("randao", .mixHash)]
-        where header.has(field) != genesis.isActive(fork, at: next) {
+        for (fork, field) in [(KaiaHardfork.magma, KaiaHeader.Field.baseFeePerGas), (.randao, .mixHash)]
+        where header.has(field) != genesis.schedule.isActive(fork, at: next) {
             let (expected, found) = header.has(field) ? ("absent", "present") : ("present", "absent")
-            return Self.flaw(field.rawValue, expected, found)
-                .doubted("the nodes run with another \(fork)CompatibleBlock than the genesis has")
+            return Self.flaw(field.rawValue, expected, found).doubted(Self.scheduleDoubt(fork))
+        }
+        if header.has(.vrank), !isPermissionless {
+            return Self.flaw("vrank", "absent", "present").doubted(Self.scheduleDoubt(.permissionless))
+        }
+        if let (expected, found) = KaiaRank.defect(of: header, after: parent) {
+            return Self.flaw("vrank", expected, found)
         }
         let score: UInt256 = header.value(.blockScore)
         guard score == 1 else { return Self.flaw("blockScore", "1", "\(score)") }
@@ -203,7 +268,7 @@ struct KaiaWatch: Sendable {
     /// The flaws of the next block, starting with its seals.
     func flaws(of block: KaiaBlock) -> [BlockFlaw] {
         [sealFlaw(of: block.header), ruleFlaw(of: block.header), contentFlaw(of: block)].compactMap {
-            $0?.doubted(genesis.unknownRules(at: next, unknownField: block.unknownField)?.description)
+            $0?.doubted(genesis.schedule.unknownRules(at: next, unknownField: block.unknownField)?.description)
         }
     }
 

@@ -53,7 +53,7 @@ struct AuditReport {
             lines.append("private   \(tally.privateTransactions.counted("transaction")), visible only to the parties")
         }
         if !tally.validators.isEmpty {
-            // Kaia does not sign rounds or enforce turns.
+            // Kaia does not enforce turns, and signs rounds only since its Permissionless hardfork.
             if isExecuted { lines += ["", "\(tally.lostRounds.counted("round")) ended without a block"] }
             lines += [""] + validators
         }

@@ -104,7 +104,7 @@ struct AuditSubject {
 
     /// What makes a mismatch unverifiable, in sentences.
     var caveats: [String] {
-        if case .kaia(let network) = network { return network.genesis.unknownHardforks.map(\.description) }
+        if case .kaia(let network) = network { return network.genesis.schedule.unknownHardforks.map(\.description) }
         guard case .ethereum(let network) = network else { return [] }
         return network.rules.unknownHardforks.map(\.description) + network.caveats.map(\.reason)
     }
@@ -115,7 +115,8 @@ struct AuditSubject {
         return [
             "state roots, balances and rewards, and whether the sealed receipts are the true results",
             "whether transactions are valid: their account keys, nonces and fees",
-            "stakes, the choice of the committee, the proposer's turn, rounds and the block period",
+            "stakes, the choice of the committee, the proposer's turn and the block period",
+            "rounds before the Permissionless hardfork; after it, the report on candidates in vrank",
             "whether announced parameters match the votes; the BLS signature of RANDAO; blobs and blob gas",
             "size, totalBlockScore, effectiveGasPrice, inputJSON, and the gasPrice of a transaction with a fee cap",
             "the contractAddress of a failed deployment, and the sender of a transaction without a chain id",
