@@ -42,7 +42,8 @@ public struct TransactionPolicy: Hashable, Sendable {
         self.init(
             gasMax: rules.transactionGasLimitMax, blobsMax: rules.blobs?.transactionBlobsMax ?? 0,
             takesClaims: rules.isForDevelopment, economy: rules.economy)
-        if rules.hardfork >= .amsterdam { executionGasMax = rules.transactionGasMax }
+        // As in anvil, a chain that lifts the cap of EIP-7825 still has it for execution.
+        executionGasMax = rules.hardfork < .amsterdam ? nil : min(rules.transactionGasMax, Self.ethereumGasMax)
         emptyBlobListRule = .transactionKind
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         allowsSendersWithCode = rules.allowsSendersWithCode
@@ -55,6 +56,9 @@ public struct TransactionPolicy: Hashable, Sendable {
 
     /// The longest transaction of a chain below another one, which somebody may have to show there: nodes take 128 KiB.
     private static let shownBytesMax = 96 << 10
+
+    /// EIP-7825
+    private static let ethereumGasMax: Gas = 1 << 24
 
     /// What Ethereum takes at `fork`: for other people's tests.
     public static func ethereum(_ fork: Fork) -> TransactionPolicy {
@@ -70,7 +74,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         case .cancun: TransactionPolicy(gasMax: nil, blobsMax: 6)
         case .prague: TransactionPolicy(gasMax: nil, blobsMax: 9)
         // EIP-7825, EIP-7594
-        default: TransactionPolicy(gasMax: 1 << 24, blobsMax: 6)
+        default: TransactionPolicy(gasMax: ethereumGasMax, blobsMax: 6)
         }
     }
 }

@@ -287,10 +287,9 @@ public struct Provision: Sendable {
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? manifest.hardfork.codeBytesMax
         // Frameworks give each transaction the gas of a whole block. An economy's proofs are sized for the default.
-        // Amsterdam accepts such a gas limit, and keeps what exceeds the cap for new state.
         let liftsGasCap: Bool =
             (manifest.emulation.tool != nil || manifest.hardfork < .osaka || rules.origin?.isKaia == true)
-            && !manifest.limitsTransactionGas && manifest.hardfork < .amsterdam
+            && !manifest.limitsTransactionGas
         if liftsGasCap, manifest.economy == nil, manifest.parent == nil {
             rules.transactionGasMax = max(
                 rules.transactionGasMax, min(manifest.gasLimit, TestnetManifest.transactionGasMax))

@@ -84,6 +84,12 @@ struct `A chain under Amsterdam` {
         #expect(proven.fault == nil)
     }
 
+    @Test func `caps execution even if the chain has lifted the cap on gas limits`() throws {
+        let chain: SampleChain = try Self.chain { $0.transactionGasMax = 60_000_000 }
+        let built: ValidatedBlock = try chain.build([chain.call(.burner, from: 0, gasLimit: 60_000_000)])
+        #expect(built.receipts.map(\.cumulativeGasUsed) == [1 << 24])
+    }
+
     @Test func `has the hash of its access list without the results, and the slot 0`() throws {
         let chain: SampleChain = try Self.chain()
         #expect(chain.head.header.blockAccessListHash == keccak256([0xc0]))
