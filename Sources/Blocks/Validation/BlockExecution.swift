@@ -116,15 +116,19 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     }
 
     /// The same, but for noting it in the access list.
+    ///
+    /// - Parameter alter: Changes what the block records of the transaction. Only an injected fault has one.
     package mutating func run(
-        _ transaction: Transaction, from sender: Address, exempting exemptions: Set<BlockRule> = []
+        _ transaction: Transaction, from sender: Address, exempting exemptions: Set<BlockRule> = [],
+        altering alter: ((inout TransactionOutcome) -> Void)? = nil
     ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
         let context = TransactionContext(
             in: block, policy: policy, natives: natives, gasLeft: gas.executionLeft(of: gasCapacity),
             stateGasLeft: gas.stateLeft(of: gasCapacity),
             blobGasLeft: blobGasLimit > blobGasUsed ? blobGasLimit - blobGasUsed : 0, index: receipts.count,
             exemptions: exemptions)
-        let outcome = try runTransaction(transaction, from: sender, in: context, journal: &journal, machine: machine)
+        var outcome = try runTransaction(transaction, from: sender, in: context, journal: &journal, machine: machine)
+        alter?(&outcome)
         accesses.add(outcome.effects)
         if policy.economy != nil { destroyed = destroyed &+ outcome.effects.loss(mayGain: policy.takesClaims) }
         gas.add(outcome)

@@ -55,12 +55,12 @@ public struct TransactionOutcome: Sendable {
     public let peakGasUsed: Gas
     /// What counts against the block's gas limit (`BlockGas`). Before Amsterdam these are `gasUsed` and zero.
     public let executionGasUsed: Gas
-    public let stateGasUsed: Gas
+    public package(set) var stateGasUsed: Gas
     public let blobGasUsed: Gas
     /// The contract that a successful creation made.
     public let created: Address?
     /// What it read and wrote, and the logs it left.
-    public let effects: TransactionEffects
+    public package(set) var effects: TransactionEffects
 
     public var succeeded: Bool { status == .success }
 }

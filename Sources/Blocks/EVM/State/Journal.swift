@@ -227,7 +227,7 @@ public struct TransactionEffects: Sendable {
     public internal(set) var accounts: [StateChanges.AccountChange] = []
     public internal(set) var storage: [StateChanges.StorageChange] = []
     /// Its logs, without those of calls that failed.
-    public internal(set) var logs: [LogRecord] = []
+    public package(set) var logs: [LogRecord] = []
 }
 
 /// An event that code left (LOG0 to LOG4).
