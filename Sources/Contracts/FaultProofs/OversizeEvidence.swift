@@ -12,8 +12,11 @@ package struct OversizeEvidence: Sendable {
     /// Nodes of the transactions trie, for as many transactions as exceed a limit.
     let nodes: [Bytes]
 
-    /// A transaction uses at least this much: 21,000, less the largest refund (EIP-3529).
-    private static let transactionGasMin: Gas = 16_800
+    /// A transaction uses at least this much of its block: 21,000, less the largest refund (EIP-3529). From Amsterdam on,
+    /// a transfer to its own sender costs less (EIP-2780), and refunds do not count (EIP-7778).
+    private static func transactionGasMin(under rules: ChainRules) -> Gas {
+        rules.hardfork < .amsterdam ? 16_800 : 12_000
+    }
 
     /// Nil unless a quorum has sealed the block, and its transactions by themselves are too many or too large.
     package init?(_ evidence: BodyEvidence, under rules: ChainRules) {
@@ -38,7 +41,8 @@ package struct OversizeEvidence: Sendable {
 
     private static func fault(of header: Header, in source: some TrieNodeSource, under rules: ChainRules) -> BlockFault?
     {
-        let countMax = Int(min(rules.gasCapacity(of: header) / transactionGasMin, Gas(Block.transactionsMax)))
+        let affordable: Gas = rules.gasCapacity(of: header) / transactionGasMin(under: rules)
+        let countMax = Int(min(affordable, Gas(Block.transactionsMax)))
         var byteCount = 0
         for position in 0...countMax {
             guard let envelope = try? MerkleTrie.item(at: position, root: header.transactionsRoot, source: source)
