@@ -144,6 +144,11 @@ extension AccessDifference {
 
     /// What `subject` does, and what the block says of it.
     fileprivate func sentence(about subject: String) -> String {
+        if case .result = expected ?? found {
+            let outcome: String = expected == nil ? "has no such result" : "ends with \(expectedText)"
+            let actor: String = subject == "It" ? subject : "Transaction \((index ?? 1) &- 1)"
+            return "\(actor) \(outcome). The block lists \(found == nil ? "no result" : foundText)."
+        }
         let place = "\(fieldName) of \(address)"
         let does = expected == nil ? "does not change \(place)" : "sets \(place) to \(expected.text(versus: found))"
         let says = found == nil ? "no such change" : found.text(versus: expected)

@@ -55,7 +55,7 @@ extension ByzantineNode {
         if sponsor == nil, file.transactions.contains(where: \.needsSponsor) {
             return "this fault needs a development account, but this node has none unlocked"
         }
-        return file.refusal(of: order.level)
+        return file.refusal(under: node.rules.hardfork) ?? file.refusal(of: order.level)
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {

@@ -23,6 +23,10 @@ public struct Conduct: Hashable, Sendable {
     public var shiftsFee: Bool
     /// Whether senders keep the fee for their blobs.
     public var waivesBlobFee: Bool = false
+    /// Changes the state gas that each transaction counts towards the block (EIP-8037). Its sender pays the right fee.
+    public var stateGas: ValueEdit?
+    /// Whether transfers leave no log (EIP-7708).
+    public var omitsTransferLogs: Bool = false
 
     public init(
         waiving waived: Set<BlockRule> = [], state: [StateEdit] = [], wrongWriteMask: UInt256? = nil,

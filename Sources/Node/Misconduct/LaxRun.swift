@@ -35,7 +35,8 @@ struct LaxRun {
     mutating func apply<State: StateReader>(
         _ sent: SentTransaction, exempting exemptions: Set<BlockRule>, in execution: inout BlockExecution<State>
     ) throws(ValidationFailure<State.Failure>) {
-        let outcome = try execution.run(sent.transaction, from: sent.sender, exempting: exemptions)
+        let outcome = try execution.run(
+            sent.transaction, from: sent.sender, exempting: exemptions, altering: misreport)
         do throws(State.Failure) {
             if let write = outcome.effects.storage.first(where: { $0.before != $0.after }) {
                 try spoil(write.address, write.slot, in: &execution)
@@ -49,6 +50,13 @@ struct LaxRun {
             throw .unreadable(error)
         }
         execution.note(at: BlockAccessIndex(execution.receipts.count))
+    }
+
+    private func misreport(_ outcome: inout TransactionOutcome) {
+        if let edit = conduct.stateGas {
+            outcome.stateGasUsed = edit.applied(to: UInt256(outcome.stateGasUsed)).truncatedToUInt64
+        }
+        if conduct.omitsTransferLogs { outcome.effects.logs.removeAll { $0.address == SystemAddress.caller } }
     }
 
     /// Ends the block: pays whom it should, and mints what no list tells of.

@@ -1,17 +1,14 @@
 """Clicks the dashboard's controls and uses its explorer, on networks of its own."""
 
-import json
-
 import pytest
 
 from dashboard import verdicts
 from nodes import Node, expect
 from support.dashboard import PICTURES, Dashboard, open_overview
 from support.explorer import check_other_chain, sponsored_fee_is_labelled, transactions_are_explained
+from support.fault_files import AMSTERDAM_FAULTS, FAULT_FILES
 from support.network import REAL_TIME, Network
-from support.paths import REPOSITORY
 
-FAULT_FILES = REPOSITORY / "configs/faults"
 RECIPIENT = "0x00000000000000000000000000000000000A11cE"
 
 
@@ -47,18 +44,18 @@ def edits_are_previewed(page, network):
 
 def every_fault_is_offered(page, network):
     node = network.nodes["cn1"]
-    files = {path.stem: json.loads(path.read_text(encoding="utf-8")) for path in FAULT_FILES.glob("*.json")}
     page.go("controls")
     page.find("#fault")
-    names = {fault["fault"] for fault in node.ask("testnet_listFaults")} | files.keys()
+    names = {fault["fault"] for fault in node.ask("testnet_listFaults")} | FAULT_FILES.keys()
     differing = names ^ set(page.attributes("#fault option", "value"))
     expect(not differing, f"the menu and configs/faults differ in {differing}")
     expect(page.count("#fault optgroup option") == len(names) and page.count("#fault optgroup") > 1, "the menu has no groups")
-    for name, file in files.items():
+    for name, file in FAULT_FILES.items():
         page.fill("#fault", name)
         page.find(f"#injection button[data-action^='inject {name} ']")
         sealed = file | {"level": "sealed", "check": True, "height": "+2"}
-        can_seal = file.get("level") != "proposal" and "result" in node.web3.provider.make_request("testnet_inject", [sealed])
+        is_accepted = "result" in node.web3.provider.make_request("testnet_inject", [sealed])
+        can_seal = name in AMSTERDAM_FAULTS or (file.get("level") != "proposal" and is_accepted)
         levels = page.attributes("#level option", "value")
         expect(levels == (["S", "P"] if can_seal else ["P"]), f"{name} is offered at the levels {levels}")
         rule, summary = file.get("expect", {}).get("rule"), page.text("#injection .hint")

@@ -5,8 +5,8 @@ import unittest
 
 from support.client import wait_until
 from support.constants import DEV0
+from support.fault_files import OSAKA_FAULTS
 from support.network import Network
-from support.paths import REPOSITORY
 
 THIEF = "0x000000000000000000000000000000000000bad0"
 
@@ -185,9 +185,8 @@ class EveryFault(Case):
                 if culprit == "rn1":
                     # This lifts the ban.
                     self.restart()
-        files = sorted(path.stem for path in REPOSITORY.glob("configs/faults/*.json"))
-        self.assertIn("oversized-block", files)
-        for name in files:
+        self.assertIn("oversized-block", OSAKA_FAULTS)
+        for name in OSAKA_FAULTS:
             own = self.network.json("inject", name, "--print").get("level")
             for level in [own] if own == "proposal" else ["sealed", "proposal"]:
                 if self.network.exit_code("inject", name, "--level", level, "--print") == 0:

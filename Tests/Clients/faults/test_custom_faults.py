@@ -8,6 +8,7 @@ import unittest
 from support.bytecode import TOKEN
 from support.client import wait_until
 from support.constants import CONTRACT, STRANGER
+from support.fault_files import AMSTERDAM_FAULTS, FAULT_FILES, OSAKA_FAULTS
 from support.network import Network
 from support.paths import REPOSITORY
 
@@ -43,16 +44,22 @@ class Edits(Case):
         source = (REPOSITORY / "Sources/Blocks/Validation/BlockRule.swift").read_text("utf-8").split("\n}")[0]
         rules = set(", ".join(re.findall(r"^ +case (.*)", source, re.M)).split(", "))
         broken = set(re.findall(r"^\| `(\w+)`", REFERENCE.split("| Rule | Why |")[1].split("##")[0], re.M))
-        for path in (REPOSITORY / "configs/faults").iterdir():
-            fault = json.loads(path.read_text("utf-8"))
-            with self.subTest(path.stem):
-                result = self.cn1("testnet_dryRun", fault)
+        amsterdam = self.enterContext(Network(validators=1, rangers=0, hardfork="amsterdam")).clients[0]
+        for node, name in [(self.cn1, name) for name in OSAKA_FAULTS] + [(amsterdam, name) for name in FAULT_FILES]:
+            fault = FAULT_FILES[name]
+            with self.subTest(name, is_amsterdam=node is amsterdam):
+                result = node("testnet_dryRun", fault)
                 broken.add(result["rule"])
                 if "expect" in fault:
                     self.assertEqual((result["rule"], result["verdict"]), (fault["expect"]["rule"], "provable"), result)
         for fault in self.cn1("testnet_listFaults"):
             broken.add(self.cn1.answer("testnet_dryRun", {"fault": fault["fault"]}).get("result", {}).get("rule"))
         self.assertEqual(rules - broken, set())
+
+    def test_the_faults_of_amsterdam_are_refused(self):
+        for fault in [*(FAULT_FILES[name] for name in AMSTERDAM_FAULTS), {"header": {"slotNumber": 1}}]:
+            for method, parameter in ("testnet_dryRun", fault), ("testnet_inject", fault | {"height": "+2"}):
+                self.assertIn("amsterdam", self.cn1.answer(method, parameter)["error"]["message"])
 
     def test_the_proof_of_a_theft_names_the_slot(self):
         # The explanation names the lowest slot that differs.

@@ -37,6 +37,7 @@ from python_ranger.workload import ALLOC, Workload
 from support import program
 from support.client import mined, wait_until
 from support.constants import STRANGER
+from support.fault_files import OSAKA_FAULTS
 from support.network import Network
 from support.paths import REPOSITORY
 from tries import Store, list_root
@@ -457,7 +458,7 @@ def listed_proofs(network):
     """Injects every fault of `inject --list`, and returns the ranger's proofs by the fault's name."""
     ranger, found, seen = network.clients[-1], {}, set()
     mined(ranger, ranger.pay())
-    names = [fault["name"] for fault in network.json("inject", "--list")] + sorted(path.stem for path in REPOSITORY.glob("configs/faults/*.json"))
+    names = [fault["name"] for fault in network.json("inject", "--list")] + OSAKA_FAULTS
     # The lying ranger gets banned, and an override changes the extension of later blocks.
     for name in sorted(names, key=lambda name: (name == "lying-ranger", name == "invented-override")):
         answer = network.json("inject", name, "--wait", "5s" if name == "invented-override" else "60s")

@@ -15,6 +15,9 @@ struct EditContext: Sendable {
     let lastIncluded: SentTransaction?
     let sponsor: AccountKey?
 
+    /// The default recipient of inserted transactions. No transaction can give it code.
+    var recipient: Address { injection.drawnAddress("friend") }
+
     /// "dev", a private key, or any other word for a new account that has nothing.
     func key(_ name: String) throws -> AccountKey {
         guard name == TransactionEdit.sponsor else {
@@ -28,6 +31,7 @@ struct EditContext: Sendable {
     func build<Ledger: LedgerReader>(_ honest: BuildRequest, reading ledger: Ledger, on chain: ChainSpec) throws
         -> ValidatedBlock
     {
+        if let reason = definition.refusal(under: rules.hardfork) { throw FaultFileError("", reason) }
         var (request, extensionEdits): (BuildRequest, FieldEdits) = (honest, definition.blockExtension)
         // Before the execution, so that another time can leave the block valid.
         if let edit = extensionEdits["timestampMilliseconds"] {
@@ -111,7 +115,9 @@ struct EditContext: Sendable {
         }
         // Colluders waive the gas limits, so nothing else would end a loop.
         let gasMax: Gas = max(BlockBounds.gasMax, valid.block.header.gasLimit)
-        let gas: UInt256 = list.filter(\.isForced).reduce(0) { $0 + UInt256($1.sent.transaction.gasLimit) }
+        let hasCode: Bool = try pending.account(recipient, before: state.account(recipient)) { false }?.hasCode == true
+        let gas: UInt256 = list.filter { $0.isForced && (hasCode || $0.sent.transaction.to != recipient) }
+            .reduce(0) { $0 + UInt256($1.sent.transaction.gasLimit) }
         guard gas <= UInt256(gasMax) else {
             throw FaultFileError("transactions", "expected at most \(gasMax.grouped) gas in all")
         }

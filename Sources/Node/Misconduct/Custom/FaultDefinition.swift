@@ -1,4 +1,4 @@
-import Chain
+public import Chain
 public import FaultCatalog
 import FaultProofs
 public import Primitives
@@ -34,6 +34,8 @@ public struct FaultDefinition: Hashable, Sendable {
     /// By path, the names of validators that `resolved` has yet to replace by their reward accounts.
     public private(set) var namedAccounts: [String: String] = [:]
     private let chosenLevel: FaultLevel?
+    /// The earliest hardfork under which it is a fault. Nil for any.
+    private var hardfork: Hardfork?
 
     public init(_ settings: FaultSettings) throws(FaultFileError) {
         var reader: FaultReader = try FaultReader(settings)
@@ -68,12 +70,7 @@ public struct FaultDefinition: Hashable, Sendable {
             let index: Int = try reader.count("\(path).index", max: TransactionEdit.positionMax) ?? 0
             receipts[index, default: [:]].merge(try reader.edits("\(path).set", of: Receipt.self)) { $1 }
         }
-        conduct.payee = try reader.address("execution.rewardTo")
-        conduct.wrongWriteMask = try reader.value("execution.xorFirstWrite", "a number") {
-            UInt256(decimalOrHex: $0[...])
-        }
-        conduct.shiftsFee = try reader.flag("execution.feeFromFund") ?? false
-        conduct.waivesBlobFee = try reader.flag("execution.freeBlobs") ?? false
+        try readExecution(&reader)
         try reader.rejectUnknown()
         namedAccounts = reader.namedAccounts
         guard editsBlock || !messages.isEmpty else {
@@ -88,6 +85,24 @@ public struct FaultDefinition: Hashable, Sendable {
         }
         if header["stateRoot"] != nil { conduct.waived.insert(.stateRoot) }
         if editsResults { conduct.waived = Set(BlockRule.allCases) }
+    }
+
+    /// Reads `execution` and `hardfork`.
+    private mutating func readExecution(_ reader: inout FaultReader) throws(FaultFileError) {
+        conduct.payee = try reader.address("execution.rewardTo")
+        conduct.wrongWriteMask = try reader.value("execution.xorFirstWrite", "a number") {
+            UInt256(decimalOrHex: $0[...])
+        }
+        conduct.shiftsFee = try reader.flag("execution.feeFromFund") ?? false
+        conduct.waivesBlobFee = try reader.flag("execution.freeBlobs") ?? false
+        conduct.stateGas = try reader.edit("execution.stateGas", bits: 64)
+        conduct.omitsTransferLogs = try reader.flag("execution.omitTransferLogs") ?? false
+        hardfork = try reader.choice("hardfork", among: Hardfork.allCases.map { ($0.rawValue, $0) })
+        if conduct.stateGas != nil || conduct.omitsTransferLogs
+            || header.keys.contains(where: Header.amsterdamFields.contains)
+        {
+            hardfork = max(hardfork ?? .amsterdam, .amsterdam)
+        }
     }
 
     public var level: FaultLevel {
@@ -121,6 +136,12 @@ public struct FaultDefinition: Hashable, Sendable {
     /// Whether colluders cannot tell the block by its roots.
     var editsResults: Bool {
         header.keys.contains { $0 != "stateRoot" } || !blockExtension.isEmpty || !receipts.isEmpty
+    }
+
+    /// Why a chain with this hardfork cannot have the fault, or nil.
+    public func refusal(under present: Hardfork) -> String? {
+        guard let hardfork, present < hardfork else { return nil }
+        return "\(name ?? "this fault") needs the hardfork \(hardfork) or a later one, but the chain runs \(present)"
     }
 
     func refusal(of level: FaultLevel) -> String? {

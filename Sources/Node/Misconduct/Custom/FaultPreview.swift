@@ -29,8 +29,12 @@ public struct FaultPreview: Sendable {
             "height": "\(block.number)", "pool": "false", Self.baseKey: base,
             "extension.timestampMilliseconds": block.extension.timestampMilliseconds.quantity,
         ]
-        for (name, value) in block.header.editableValues
-        where !["parentHash", "number", "transactionsRoot"].contains(name) { settings["header.\(name)"] = value }
+        let omitted: [String] =
+            ["parentHash", "number", "transactionsRoot"]
+            + (block.header.slotNumber == nil ? Header.amsterdamFields : [])
+        for (name, value) in block.header.editableValues where !omitted.contains(name) {
+            settings["header.\(name)"] = value
+        }
         for (index, transaction) in block.transactions.enumerated() {
             settings["transactions.\(index).insert"] = transaction.envelope.hex
         }

@@ -63,6 +63,10 @@ enum EditableField<Subject> {
         .number(bits: 256, read: { UInt256($0[keyPath: path]) }, write: { $0[keyPath: path] = $1.hash })
     }
 
+    static func of(_ path: WritableKeyPath<Subject, Hash32?>) -> Self {
+        .number(bits: 256, read: { UInt256($0[keyPath: path] ?? .zero) }, write: { $0[keyPath: path] = $1.hash })
+    }
+
     static func of(_ path: WritableKeyPath<Subject, Address>) -> Self {
         .number(
             bits: 160, read: { UInt256($0[keyPath: path]) },
@@ -149,6 +153,9 @@ extension FaultReader {
 }
 
 extension Header: Editable {
+    /// The editable fields that a header has only from Amsterdam on.
+    static let amsterdamFields: [String] = ["blockAccessListHash", "slotNumber"]
+
     static var editableFields: KeyValuePairs<String, EditableField<Header>> {
         [
             "parentHash": .of(\.parentHash), "sha3Uncles": .of(\.ommersHash), "miner": .of(\.beneficiary),
@@ -164,6 +171,7 @@ extension Header: Editable {
             "withdrawalsRoot": .of(\.withdrawalsRoot), "blobGasUsed": .of(\.blobGasUsed),
             "excessBlobGas": .of(\.excessBlobGas),
             "parentBeaconBlockRoot": .of(\.parentBeaconBlockRoot), "requestsHash": .of(\.requestsHash),
+            "blockAccessListHash": .of(\.blockAccessListHash), "slotNumber": .of(\.slotNumber),
         ]
     }
 }

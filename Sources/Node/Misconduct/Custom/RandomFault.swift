@@ -53,7 +53,9 @@ private struct FaultDraw {
     }
 
     private mutating func field<Subject: Editable>(of subject: Subject.Type, in path: String) -> FaultSettings {
-        let (name, field): (String, EditableField<Subject>) = one(of: Array(Subject.editableFields))
+        // A seed gives the same fault under every hardfork.
+        let (name, field): (String, EditableField<Subject>) = one(
+            of: Subject.editableFields.filter { !Header.amsterdamFields.contains($0.key) })
         guard case .number(let bits, _, _) = field else {
             return ["\(path).\(name)": one(of: ["0x", "0x01", "32*0xfe"])]
         }

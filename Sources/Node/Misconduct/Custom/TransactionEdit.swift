@@ -20,6 +20,8 @@ struct TransactionEdit: Hashable, Sendable {
     static let positionMax: Int = 1 << 16
     private static let copiesMax: Int = 256
     private static let blobsMax: Int = 64
+    private static let creationGas: Gas = 100_000
+    private static let klaytnGas: Gas = 60_000
     /// The funded development account, among the names of accounts.
     static let sponsor: String = "dev"
     private static let templates: [(String, Operation)] = [
@@ -94,10 +96,9 @@ struct TransactionEdit: Hashable, Sendable {
         case .ethereum(let kind, let creates):
             let key: AccountKey = try context.key(accounts["from"] ?? Self.sponsor)
             var content: Transaction.Content = try template(nonce: nonce(key.address), in: context)
-            (content.kind, content.to, content.gasLimit) = (
-                kind == .dynamicFee ? context.rules.hardfork.defaultTransactionKind : kind, creates ? nil : content.to,
-                creates ? 100_000 : content.gasLimit
-            )
+            content.kind = kind == .dynamicFee ? context.rules.hardfork.defaultTransactionKind : kind
+            if creates { content.to = nil }
+            content.gasLimit = defaultGas(of: content, by: key, under: context.rules)
             if kind == .blob {
                 let fee: UInt256 = context.rules.blobBaseFee(of: header)
                 content.maxFeePerBlobGas = blobFeeCap?.applied(to: fee) ?? fee
@@ -137,7 +138,20 @@ struct TransactionEdit: Hashable, Sendable {
     private func template(nonce: UInt64, in context: EditContext) -> Transaction.Content {
         Transaction.Content(
             chainID: context.rules.chainID, nonce: nonce, maxPriorityFeePerGas: 1,
-            maxFeePerGas: context.baseFee &* 4 &+ 1, to: context.injection.drawnAddress("friend"))
+            maxFeePerGas: context.baseFee &* 4 &+ 1, to: context.recipient)
+    }
+
+    /// Exactly what a transfer to a new account costs, so that `"gas": "-1"` is too little. Enough for a small creation.
+    private func defaultGas(of template: Transaction.Content, by key: AccountKey, under rules: ChainRules) -> Gas {
+        guard template.to != nil else { return Self.creationGas + Self.newAccountGas(under: rules) }
+        var transfer: Transaction.Content = template
+        transfer.value = template.edited(by: fields).value
+        return Transaction.signed(transfer, by: key).intrinsicGas(at: rules.fork, from: key.address)
+            + (transfer.value.isZero ? 0 : Self.newAccountGas(under: rules))
+    }
+
+    private static func newAccountGas(under rules: ChainRules) -> Gas {
+        rules.hardfork < .amsterdam ? 0 : AmsterdamGas.newAccount
     }
 
     private func klaytn(_ purpose: KlaytnType.Purpose, in context: EditContext, nonce: (Address) throws -> UInt64)
@@ -148,7 +162,8 @@ struct TransactionEdit: Hashable, Sendable {
             try keys["from"] ?? context.key(Self.sponsor), keys["feePayer"]
         )
         var content: Transaction.Content = try template(nonce: nonce(sender.address), in: context)
-        content.gasLimit = 60_000
+        // An account update may create its sender and the slots of a key.
+        content.gasLimit = Self.klaytnGas + 3 * Self.newAccountGas(under: context.rules)
         content = try edited(content)
         let unsigned: KlaytnTransaction = KlaytnTransaction(
             KlaytnType(purpose, payer == nil ? .bySender : feeRatio == nil ? .byFeePayer : .shared),
