@@ -1,4 +1,5 @@
 import ArgumentParser
+import Chain
 import ChainClient
 import Configuration
 import Lab
@@ -100,6 +101,12 @@ struct LabCommand: CheckCommand {
                 + "built-in scenarios).",
             valueName: "directory"))
     var scenarios: String?
+    @Option(
+        help: ArgumentHelp(
+            "Run every scenario under this hardfork, such as amsterdam. A scenario that cannot run under it is "
+                + "reported as not applicable, and does not count.", valueName: "name"),
+        transform: Self.hardfork(named:))
+    var hardfork: Hardfork?
     @Flag(help: "Keep the networks' directories.")
     var keep = false
     @OptionGroup var program: ExecutableOptions
@@ -110,7 +117,8 @@ struct LabCommand: CheckCommand {
         let all =
             try folder.map { try Scenario.all(in: $0, vocabulary: Feature.scenarioVocabulary) } ?? Scenario.shipped()
         let chosen = try choose(from: all)
-        let session = LabSession(chosen, executable: try program.path(), keeps: keep)
+        var session: LabSession = .init(chosen, executable: try program.path(), keeps: keep)
+        if let hardfork { try session.apply(hardfork) }
         let isQuiet = json
         let report = await session.run { if !isQuiet { say($0) } }
         if json {
@@ -124,6 +132,11 @@ struct LabCommand: CheckCommand {
         return report.verdict
     }
 
+    private static func hardfork(named name: String) throws -> Hardfork {
+        if let hardfork = Hardfork(rawValue: name.lowercased()) { return hardfork }
+        throw ValidationError("expected one of \(Hardfork.allCases.map(\.rawValue).joined(separator: ", "))")
+    }
+
     private func choose(from all: [Scenario]) throws -> [Scenario] {
         let wanted: [String] = names + only
         guard !wanted.isEmpty else { return all }
@@ -133,7 +146,7 @@ struct LabCommand: CheckCommand {
         }
         let missing: [String] = wanted.filter { name in !all.contains { matches($0, name) } }
         let builtIn: [Scenario] =
-            scenarios == nil && !missing.isEmpty ? try Scenario.shipped() + ShippedFault.all().flatMap(\.scenarios) : []
+            scenarios == nil && !missing.isEmpty ? try ShippedFault.labScenarios() : []
         if let stranger = missing.first(where: { name in !builtIn.contains { matches($0, name) } }) {
             let known: [String] = (all + builtIn).map(\.name)
             let hint: String =

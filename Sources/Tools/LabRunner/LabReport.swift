@@ -31,7 +31,14 @@ public struct LabReport: Sendable {
         public var reasons: [String] { (failure.map { [$0] } ?? []) + (assessment?.reasons ?? []) }
     }
 
+    /// A scenario that was not run, because a chain with the chosen hardfork cannot run it.
+    struct Inapplicable: Sendable {
+        let scenario: Scenario
+        let reason: String
+    }
+
     public private(set) var rows: [Row] = []
+    var inapplicable: [Inapplicable] = []
     /// Whether it was ended by Ctrl-C or SIGTERM: then it has shown nothing about the rest.
     public internal(set) var isInterrupted = false
 
@@ -67,7 +74,11 @@ public struct LabReport: Sendable {
         let slowest = times.value(at: 100).map { Self.milliseconds($0) } ?? "-"
         let blockTimes = Set(rows.map(\.scenario.blockTime)).sorted().map(\.text).joined(separator: ", ")
         let took = rows.reduce(Duration.zero) { $0 + $1.took }
-        return [
+        let omissions: [String] = inapplicable.map {
+            "\($0.scenario.name) is not applicable: \($0.reason)".escapingControls()
+        }
+        guard !rows.isEmpty || omissions.isEmpty else { return omissions + ["no scenario was run"] }
+        return omissions + [
             "\(faults.green) of \(faults.all.counted("fault")) detected or tolerated (\(rows.count { $0.isGreen }) of "
                 + "\(rows.count.counted("scenario"))), \(honestAccused.counted("honest node")) accused",
             "time until every ranger had the proof, over \(times.count.counted("scenario")) with a fault proof: "
@@ -149,6 +160,8 @@ public struct LabReport: Sendable {
             "scenarios": .array(rows.map(Self.json)), "green": .bool(isGreen),
             "faultsDetected": .integer(Int64(faults.green)), "faults": .integer(Int64(faults.all)),
             "honestAccused": .integer(Int64(honestAccused)),
+            "notApplicable": .array(
+                inapplicable.map { ["name": .string($0.scenario.name), "reason": .string($0.reason)] }),
             "p99ToAllRangers": provenTimes.value(at: 99).map { .integer($0.milliseconds) } ?? .null,
         ]
     }

@@ -1,13 +1,16 @@
+package import Chain
 internal import Configuration
 package import Lab
 package import Launcher
 internal import Platform
 internal import Primitives
+internal import Scenarios
 internal import Synchronization
 
 /// Runs scenarios one after the other, until all are assessed or Ctrl-C.
 package struct LabSession: Sendable {
-    let scenarios: [Scenario]
+    private var scenarios: [Scenario]
+    private var inapplicable: [LabReport.Inapplicable] = []
     let executable: String
     let keeps: Bool
     let hooks: ScenarioHooks
@@ -24,10 +27,34 @@ package struct LabSession: Sendable {
         self.hooks = hooks
     }
 
+    /// Moves all scenarios to chains with this hardfork, and sets aside those that such a chain cannot run.
+    ///
+    /// - Throws: If a scenario's network is invalid under its own hardfork too.
+    package mutating func apply(_ hardfork: Hardfork) throws {
+        var applicable: [Scenario] = []
+        for scenario in scenarios {
+            let changed: Scenario = try scenario.under(hardfork)
+            var reason: String? = try scenario.refusalOfFaults(under: hardfork)
+            let folder: NetworkFolder = NetworkFolder(Self.directory(of: scenario, nil))
+            let provision: Provision = try Provision(changed.manifest(), in: folder)
+            do throws(TestnetError) { try provision.checkGenesis() } catch {
+                try Provision(scenario.manifest(), in: folder).checkGenesis()
+                reason = error.description
+            }
+            if let reason {
+                inapplicable.append(.init(scenario: scenario, reason: reason))
+            } else {
+                applicable.append(changed)
+            }
+        }
+        scenarios = applicable
+    }
+
     /// - Parameter report: Is given lines of progress as they come.
     /// - Returns: What came of every scenario that was begun; all processes have ended.
     package func run(report: @Sendable @escaping (String) -> Void) async -> LabReport {
         let results = Results()
+        results.report.withLock { $0.inapplicable = inapplicable }
         await untilInterrupted {
             for (index, scenario) in scenarios.enumerated() {
                 guard !Task.isCancelled else { break }

@@ -2,11 +2,11 @@ internal import ChainClient
 internal import Configuration
 internal import IncidentClient
 internal import Incidents
-internal import JSON
 public import Lab
 public import Launcher
 internal import Plans
 import Primitives
+internal import Scenarios
 internal import Waiting
 
 /// Runs a scenario on processes: a new or an existing network, the disruptions, a watch of every node, the
@@ -88,10 +88,7 @@ public struct ScenarioRunner: Sendable {
     }
 
     private func manifest() throws(TestnetError) -> TestnetManifest {
-        guard let settings = scenario.settings?.manifest else { return .init() }
-        return try configured { () throws(ConfigurationError) in
-            try TestnetManifest(document: JSONValue(parsing: settings, file: scenario.name), file: scenario.name)
-        }
+        try configured { () throws(ConfigurationError) in try scenario.manifest() }
     }
 
     private func startNetwork(in folder: NetworkFolder) async throws(TestnetError) -> LocalNetwork {

@@ -72,6 +72,12 @@ public struct Provision: Sendable {
         return try provision.write(wallet, timestampMilliseconds: start)
     }
 
+    /// Throws if no genesis follows from `manifest`. It writes nothing.
+    package func checkGenesis() throws(TestnetError) {
+        let wallet: HDWallet = HDWallet(try Self.mnemonic(of: manifest))
+        _ = try genesis(wallet, nodeKeys(), developmentAccounts(wallet), manifest.startMilliseconds ?? 0)
+    }
+
     /// The words of a new network, as they should be written.
     static func mnemonic(of manifest: TestnetManifest) throws(TestnetError) -> Secret<String> {
         do throws(MnemonicError) {

@@ -1,8 +1,10 @@
-internal import Chain
-internal import Configuration
+package import Chain
+package import Configuration
+internal import FaultCatalog
 internal import JSON
-internal import Lab
+package import Lab
 internal import LinkModel
+internal import Misconduct
 internal import Primitives
 
 // The manifest keys of a scenario file.
@@ -39,5 +41,46 @@ extension NetworkSettings {
         concernsChain = !keys.allSatisfy(Self.timingKeys.contains)
         (committeeSizeMax, gasLimit, blockReward) = (manifest.committeeSizeMax, manifest.gasLimit, manifest.blockReward)
         (rewardSplit, hardfork, codeBytesMax) = (manifest.rewardSplit, manifest.hardfork, manifest.codeBytesMax)
+    }
+}
+
+extension Scenario {
+    /// That of its network, apart from the numbers of nodes and the block time.
+    package func manifest() throws(ConfigurationError) -> TestnetManifest {
+        guard let settings else { return .init() }
+        return try TestnetManifest(document: JSONValue(parsing: settings.manifest, file: name), file: name)
+    }
+
+    /// The same scenario on a chain with this hardfork, whichever its file names.
+    package func under(_ hardfork: Hardfork) throws(ConfigurationError) -> Scenario {
+        var keys: [String: JSONValue] = [:]
+        if let settings { keys = try JSONValue(parsing: settings.manifest, file: name).object?.dictionary ?? [:] }
+        keys["hardfork"] = .string(hardfork.rawValue)
+        let manifest: TestnetManifest = try .init(document: .object(keys), file: name)
+        var changed: Scenario = self
+        do throws(JSONMismatch) {
+            changed.settings = try NetworkSettings(keys, as: manifest, in: JSONReader(.object(keys)))
+        } catch {
+            throw ConfigurationError(error, file: name)
+        }
+        return changed
+    }
+
+    /// Why a chain with this hardfork cannot have one of the faults that the steps must inject, or nil.
+    package func refusalOfFaults(under hardfork: Hardfork) throws(ConfigurationError) -> String? {
+        for step in steps where !step.expectsRefusal {
+            guard case .inject(let fault, _, _) = step.disruption else { continue }
+            if FaultKind(rawValue: fault)?.needsBlobs == true, hardfork < .cancun {
+                return "\(fault) needs the hardfork cancun or a later one, but the chain runs \(hardfork)"
+            }
+            do throws(FaultFileError) {
+                if let edits = step.edits, let reason = try FaultDefinition(edits).refusal(under: hardfork) {
+                    return reason
+                }
+            } catch {
+                throw .senseless(file: name, reason: error.description)
+            }
+        }
+        return nil
     }
 }

@@ -4,7 +4,8 @@ import FaultProofs
 package import Lab
 import Misconduct
 
-/// A fault file inside the program. All of them edit a block, and run on a network with the default settings.
+/// A fault file inside the program. All of them edit a block. One that needs other settings than the default ones has
+/// scenario files.
 package struct ShippedFault: Sendable {
     package let name: String
     private let definition: FaultDefinition
@@ -21,6 +22,14 @@ package struct ShippedFault: Sendable {
 
     package static func all() throws(ConfigurationError) -> [ShippedFault] {
         try FaultFile.shipped.map(ShippedFault.init)
+    }
+
+    /// The built-in scenarios, and derived ones for the fault files that have none.
+    package static func labScenarios() throws(ConfigurationError) -> [Scenario] {
+        let written: [Scenario] = try Scenario.shipped()
+        return try written
+            + all().filter { fault in !written.contains { $0.faultName == fault.name } }
+            .flatMap(\.scenarios)
     }
 
     static func named(_ name: String?) throws(ConfigurationError) -> ShippedFault? {

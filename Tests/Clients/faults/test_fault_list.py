@@ -4,10 +4,11 @@ import json
 import re
 import unittest
 
-from support.paths import REPOSITORY
+from support.fault_files import FAULT_FILES
+from support.paths import temporary_folder
 from support.program import run
 
-FILES = sorted(path.stem for path in REPOSITORY.glob("configs/faults/*.json"))
+FILES = list(FAULT_FILES)
 
 
 def listed() -> dict[str, list[str]]:
@@ -38,6 +39,18 @@ class Names(unittest.TestCase):
 
     def test_the_lab_runs_a_fault_file_at_each_level(self) -> None:
         self.assertEqual(verdicts("wrong-gas-used"), [("wrong-gas-used", "S", True), ("wrong-gas-used", "P", True)])
+
+    def test_the_lab_sets_aside_what_its_hardfork_cannot_run(self) -> None:
+        folder = temporary_folder(self.addCleanup)
+        step = {"do": "nothing", "expect": [{"see": "progress", "blocks": 1, "within": "30s"}]}
+        for name, settings in ("plain", {}), ("staking", {"economy": {}}):
+            scenario = {"name": name, "summary": "", "validators": 1, "rangers": 1, "blockTime": "100ms", "steps": [step]}
+            (folder / f"{name}.json").write_text(json.dumps(scenario | settings))
+        report = json.loads(run("lab", "--json", "--scenarios", folder, "--hardfork", "shanghai").stdout)
+        self.assertEqual([[row["name"] for row in report[key]] for key in ("scenarios", "notApplicable")], [["plain"], ["staking"]])
+        result = run("lab", "--json", "--hardfork", "shanghai", "B38", "wrong-state-gas", check=False)
+        report = json.loads(result.stdout)
+        self.assertEqual((result.returncode, report["scenarios"], len(report["notApplicable"])), (2, [], 4))
 
 
 class EveryFile(unittest.TestCase):
