@@ -19,7 +19,7 @@ public enum BlockAccess: Hashable, Sendable {
     /// Looked at, and nothing else in the list is about this account.
     case touched(Address)
     /// From Amsterdam on: how the transaction at `index` ended. It is sorted under the system's address.
-    case result(index: BlockAccessIndex, TransactionResult)
+    case result(index: BlockAccessIndex, RecordedResult)
 
     public var address: Address {
         switch self {
@@ -135,7 +135,7 @@ extension BlockAccess: RLPEncodable, RLPDecodable {
         case .touched: self = .touched(address)
         case .result:
             guard address == SystemAddress.caller else { throw .invalidValue(at: position, "access field \(number)") }
-            self = .result(index: try list.accessIndex(), try TransactionResult(from: &list))
+            self = .result(index: try list.accessIndex(), try RecordedResult(from: &list))
         }
         try list.finish()
     }

@@ -98,8 +98,8 @@ extension TransactionOutcome {
     package var logs: [Log] { effects.logs.map { Log(address: $0.address, topics: $0.topics, data: $0.data) } }
 
     /// What the access list of one of our own chains says about it, from Amsterdam on.
-    package var result: TransactionResult {
-        TransactionResult(
+    package var result: RecordedResult {
+        RecordedResult(
             succeeded: succeeded, gasUsed: gasUsed, executionGas: executionGasUsed, stateGas: stateGasUsed, logs: logs)
     }
 }

@@ -25,7 +25,7 @@ struct `A chain under Amsterdam` {
         try chain.call(Address(Bytes(repeating: 0x31 + UInt8(from), count: 20)), from: from, value: 5, gasLimit: gas)
     }
 
-    private func results(in block: ValidatedBlock) -> [TransactionResult] {
+    private func results(in block: ValidatedBlock) -> [RecordedResult] {
         block.accessList.entries.compactMap { if case .result(_, let result) = $0 { result } else { nil } }
     }
 
@@ -121,7 +121,7 @@ struct `A chain under Amsterdam` {
         let forged: BlockAccessList = try BlockAccessList(
             built.accessList.entries.map { entry in
                 guard case .result(2, let right) = entry else { return entry }
-                let wrong: TransactionResult = TransactionResult(
+                let wrong: RecordedResult = RecordedResult(
                     succeeded: true, gasUsed: right.gasUsed, executionGas: right.executionGas,
                     stateGas: part == "log" ? right.stateGas : 0, logs: part == "log" ? [] : built.receipts[1].logs)
                 return .result(index: 2, wrong)

@@ -5,7 +5,7 @@ public import Primitives
 ///
 /// No receipt has the two dimensions of gas (EIP-8037), and receipts are not part of a block's body. With this entry,
 /// one transaction proves wrong state gas or a missing log. It is not part of the list's form in EIP-7928.
-public struct TransactionResult: Hashable, Sendable {
+public struct RecordedResult: Hashable, Sendable {
     public var succeeded: Bool
     /// What the sender has paid for.
     public var gasUsed: Gas
@@ -28,7 +28,7 @@ public struct TransactionResult: Hashable, Sendable {
     }
 
     /// The first part that differs from `other`, in words. Without one, all parts but the hash.
-    public func text(versus other: TransactionResult?) -> String {
+    public func text(versus other: RecordedResult?) -> String {
         let difference: String? = zip(parts, other?.parts ?? []).first { $0 != $1 }?.0
         return difference ?? parts.dropLast().joined(separator: ", ")
     }
@@ -42,7 +42,7 @@ public struct TransactionResult: Hashable, Sendable {
     }
 }
 
-extension TransactionResult: RLPEncodable, RLPDecodable {
+extension RecordedResult: RLPEncodable, RLPDecodable {
     /// [status, gas used, execution gas, state gas, number of logs, hash of the logs].
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
