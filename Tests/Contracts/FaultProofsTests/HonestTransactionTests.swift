@@ -6,20 +6,22 @@ import SampleChain
 import Testing
 import Validation
 
-/// No honest validator is ever convicted by one transaction, whatever the block holds.
-struct `A transaction of a valid block` {
-    private func expectNoFault(in built: ValidatedBlock, on chain: SampleChain) throws {
-        let accusation = try chain.accusation(.sealed, of: built.block)
+extension SampleChain {
+    func expectNoFault(in built: ValidatedBlock) throws {
+        let accusation = try self.accusation(.sealed, of: built.block)
         for position in built.block.transactions.indices {
-            let evidence = try chain.evidence(built, at: position, by: accusation)
-            #expect(throws: ProofRejection.noFault) { try chain.verdict(FaultProof(.transaction(evidence))) }
+            let evidence = try self.evidence(built, at: position, by: accusation)
+            #expect(throws: ProofRejection.noFault) { try verdict(FaultProof(.transaction(evidence))) }
             var byItself = evidence
             byItself.execution = nil
-            #expect(throws: ProofRejection.noFault) { try chain.verdict(FaultProof(.transaction(byItself))) }
+            #expect(throws: ProofRejection.noFault) { try verdict(FaultProof(.transaction(byItself))) }
         }
-        #expect(chain.prove(built.block, by: accusation, list: built.accessList) == nil)
+        #expect(prove(built.block, by: accusation, list: built.accessList) == nil)
     }
+}
 
+/// No honest validator is ever convicted by one transaction, whatever the block holds.
+struct `A transaction of a valid block` {
     @Test(arguments: UInt64(0)..<40)
     func `convicts nobody`(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
@@ -28,7 +30,7 @@ struct `A transaction of a valid block` {
         let candidates =
             try seed % 4 == 3
             ? chain.randomTransfers(20, using: &random) : chain.randomCalls(15, using: &random)
-        try expectNoFault(in: try chain.build(candidates), on: chain)
+        try chain.expectNoFault(in: try chain.build(candidates))
     }
 
     /// Creates with CREATE2, always at the same address, what goes at once and leaves its money to this contract.
@@ -132,11 +134,27 @@ struct `A transaction of a valid block` {
         let candidates = try corner.candidates(chain)
         let built = try chain.build(candidates)
         if corner != .callsRewards { #expect(built.block.transactions.count == candidates.count) }
-        try expectNoFault(in: built, on: chain)
+        try chain.expectNoFault(in: built)
         // And again on the state that all this has left.
         try chain.append(built)
-        try expectNoFault(in: try chain.build(candidates.filter { $0.transaction.nonce > 2 }), on: chain)
+        try chain.expectNoFault(in: try chain.build(candidates.filter { $0.transaction.nonce > 2 }))
         var random = SeededRandom(seed: 5)
-        try expectNoFault(in: try chain.build(chain.randomCalls(5, using: &random)), on: chain)
+        try chain.expectNoFault(in: try chain.build(chain.randomCalls(5, using: &random)))
+    }
+
+    /// With the gas of Osaka, many run out of state gas.
+    @Test(arguments: Corner.allCases, [false, true])
+    func `convicts nobody under Amsterdam`(corner: Corner, hasStateGas: Bool) throws {
+        var chain: SampleChain = try .amsterdam(extraAccounts: [Self.phoenix])
+        var random: SeededRandom = .init(seed: UInt64(try #require(Corner.allCases.firstIndex(of: corner))))
+        for height in 1...2 {
+            let candidates: [SentTransaction] =
+                try height == 1 ? corner.candidates(chain) : chain.randomCalls(10, using: &random)
+            let built: ValidatedBlock = try chain.build(
+                hasStateGas ? candidates.map { try chain.withGas(1_000_000, $0) } : candidates)
+            #expect(height == 1 || built.receipts.count == 10)
+            try chain.expectNoFault(in: built)
+            try chain.append(built)
+        }
     }
 }

@@ -16,8 +16,11 @@ struct ScenarioFileTests {
     @Test
     func `the scenario files show every fault of the catalogue at each of its levels, once`() throws {
         let scenarios = try Scenario.all(in: Self.directory)
-        let shown = scenarios.map { "\($0.fault ?? "") \($0.level?.rawValue ?? "")" }
-        let wanted = Catalogue.faults.flatMap { fault in fault.levels.map { "\(fault.name) \($0.rawValue)" } }
+        let shown = scenarios.map { "\($0.faultName ?? "") \($0.level?.rawValue ?? "")" }
+        let ofAmsterdam: [String] = ["wrong-state-gas", "missing-transfer-log", "wrong-access-list-hash"]
+        let wanted =
+            Catalogue.faults.flatMap { fault in fault.levels.map { "\(fault.name) \($0.rawValue)" } }
+            + ofAmsterdam.flatMap { ["\($0) S", "\($0) P"] }
         #expect(shown.sorted() == wanted.sorted())
         #expect(Set(scenarios.map(\.name)).count == scenarios.count)
     }
