@@ -7,8 +7,10 @@ from execution import Execution
 from formats import (
     Address,
     Header,
+    Item,
     Number,
     Transaction,
+    Unverifiable,
     Word,
     decode,
     parse,
@@ -19,6 +21,7 @@ from state import ACCOUNT_READ, BALANCE, CODE, NONCE, STORAGE, STORAGE_READ, Key
 from tries import Store
 
 Index = Annotated[int, 0, 4]
+AMSTERDAM_RESULT: int = 6
 ENTRY_FIELDS: dict[int, dict[str, Any]] = {
     STORAGE: {"slot": Word, "index": Index, "value": Word},
     STORAGE_READ: {"slot": Word},
@@ -30,8 +33,10 @@ ENTRY_FIELDS: dict[int, dict[str, Any]] = {
 
 
 def parse_entry(data: bytes) -> tuple[Key, int | bytes]:
-    items = parse(list[bytes], decode(data))
+    items = parse(list[Item], decode(data))
     kind = parse(Number, items[1]) if len(items) >= 2 else -1
+    if kind == AMSTERDAM_RESULT:
+        raise Unverifiable("the access list has an entry of Amsterdam")
     require(kind in ENTRY_FIELDS and len(items) == 2 + len(ENTRY_FIELDS[kind]), "an entry of the access list is malformed")
     fields = {name: parse(schema, item) for (name, schema), item in zip(ENTRY_FIELDS[kind].items(), items[2:])}
     return (parse(Address, items[0]), kind, fields.get("slot", 0), fields.get("index", 0)), fields.get("value", 0)

@@ -66,6 +66,21 @@ class Collusion(unittest.TestCase):
         mined(validator, validator.pay(to=f"0x{0x400:040x}", gas="0x20000"))
         self.assertEqual(sample.run(network.directory, "follow", network.url, "--once")[0], 2)
 
+    def test_it_cannot_verify_an_amsterdam_chain_and_accuses_nobody(self):
+        network = self.enterContext(Network(validators=1, rangers=1, hardfork="amsterdam", **QUIET))
+        validator, ranger = network.clients
+        mined(validator, validator.pay())
+        answers = [sample.run(network.directory, "follow", network.url, "--once")]
+        seal_fault(network, "wrong-state-gas")
+        [fault] = wait_until("the fault", lambda: ranger("ranger_getFaults"))
+        (network.directory / "proof").write_text(ranger("ranger_getFault", fault["id"])["proof"])
+        answers += [sample.run(network.directory, "follow", network.url), sample.run(network.directory, "verify", "proof")]
+        self.assertEqual([(code, "amsterdam" in output) for code, output in answers], [(2, True)] * 3, answers)
+        self.assertEqual((list(network.directory.glob("proofs/*")), len(ranger("ranger_getFaults"))), ([], 1))
+        network.run("down")
+        proven = network.json("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
+        self.assertEqual((proven["rule"], proven["transactionIndex"]), ("accessListRoot", 0))
+
     def test_a_ranger_that_has_not_seen_the_block_accepts_the_proof(self):
         for name, rule in RULES.items():
             with self.subTest(name), Network(validators=1, rangers=1, **QUIET) as network:
