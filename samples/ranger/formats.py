@@ -226,12 +226,33 @@ class Header(NamedTuple):
     extra_data: Annotated[bytes, 0, 32]
     prev_randao: Hash
     nonce: Annotated[bytes, 8, 8]
-    base_fee: Word
-    withdrawals_root: Hash
-    blob_gas_used: Number
-    excess_blob_gas: Number
-    parent_beacon_root: Hash
-    requests_hash: Hash
+    optional_base_fee: Word | None = None
+    withdrawals_root: Hash | None = None
+    optional_blob_gas_used: Number | None = None
+    optional_excess_blob_gas: Number | None = None
+    optional_beacon_root: Hash | None = None
+    requests_hash: Hash | None = None
+    block_access_list_hash: Hash | None = None
+    slot_number: Number | None = None
+
+    @property
+    def base_fee(self) -> int:
+        return self.optional_base_fee or 0
+
+    @property
+    def blob_gas_used(self) -> int:
+        return self.optional_blob_gas_used or 0
+
+    @property
+    def excess_blob_gas(self) -> int:
+        return self.optional_excess_blob_gas or 0
+
+    @property
+    def parent_beacon_root(self) -> bytes:
+        return self.optional_beacon_root or ZERO_HASH
+
+    def validate(self) -> None:
+        require(len(to_item(self)) in (15, 16, 17, 20, 21, 23), "a header has the fields of no hardfork")
 
 
 class GasSettings(NamedTuple):

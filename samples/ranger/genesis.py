@@ -44,7 +44,7 @@ FEATURES: set[str] = {
 OPTIONAL_FEATURES: set[str] = {"escrowRefunds"}
 FIXED_FIELDS: dict[str, Any] = {
     "ommers_hash": hash_of([]), "difficulty": 0, "nonce": bytes(8), "withdrawals_root": EMPTY_ROOT,
-    "requests_hash": sha256().digest()}
+    "requests_hash": sha256().digest(), "block_access_list_hash": None, "slot_number": None}
 
 
 class Rules(NamedTuple):
@@ -184,7 +184,8 @@ class Genesis:
             parent_hash=ZERO_HASH, beneficiary=bytes(20), state_root=store.update(EMPTY_ROOT, leaves),
             transactions_root=EMPTY_ROOT, receipts_root=EMPTY_ROOT, logs_bloom=bytes(256), number=0, gas_limit=gas_limit,
             gas_used=0, timestamp=milliseconds // 1000, extra_data=hash_of(extension), prev_randao=ZERO_HASH,
-            base_fee=base_fee, blob_gas_used=0, excess_blob_gas=0, parent_beacon_root=hash_of(rules), **FIXED_FIELDS)
+            optional_base_fee=base_fee, optional_blob_gas_used=0, optional_excess_blob_gas=0, optional_beacon_root=hash_of(rules),
+            **FIXED_FIELDS)
         self.block: Block = Block(header, [], [], [], extension)
         self.hash: bytes = hash_of(header)
         listed = [[address, *account] for address, account in accounts.items()]

@@ -57,7 +57,7 @@ def check_header(era: Era, header: Header, extension: Extension, signers: Signer
     record = era.record_starting(vote.height)
     known_parent = record.block if record else era.genesis.hash if vote.height == 1 else None
     prev_randao = header.prev_randao if extension.overrides(SET_PREV_RANDAO) else seed(header.parent_hash, header.number)
-    fixed = header._replace(prev_randao=prev_randao, parent_beacon_root=ZERO_HASH, **FIXED_FIELDS)
+    fixed = header._replace(prev_randao=prev_randao, optional_beacon_root=ZERO_HASH, **FIXED_FIELDS)
     proposers = [proposer(committee, vote.height, round) for round in range(min(vote.round + 1, len(committee)))]
     rule = first_broken(
         ("number", header.number == vote.height),

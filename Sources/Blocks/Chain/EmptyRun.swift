@@ -48,13 +48,17 @@ extension ChainHead {
     /// - Parameter rules: Without them, the excess blob gas is left at zero.
     public func derivedHeader(at height: Height, under rules: ChainRules? = nil) -> Header {
         precondition(header.number < height && height <= self.height, "the height is in the run")
-        return Header(
+        // The values of a genesis would be the hash of its rules.
+        let isAfterGenesis: Bool = header.number == 0
+        var derived: Header = Header(
             parentHash: hash(at: height - 1), beneficiary: header.beneficiary, stateRoot: header.stateRoot,
-            number: height, gasLimit: header.gasLimit,
+            difficulty: isAfterGenesis ? 0 : header.difficulty, number: height, gasLimit: header.gasLimit,
             timestamp: header.timestamp &+ (height - header.number) &* (`extension`.cheats.run?.step ?? 0),
-            extraData: [], prevRandao: header.prevRandao, baseFeePerGas: header.baseFeePerGas,
+            extraData: [], prevRandao: isAfterGenesis ? .zero : header.prevRandao, baseFeePerGas: header.baseFeePerGas,
             excessBlobGas: rules?.excessBlobGas(after: header, runLength: height - header.number - 1) ?? 0,
             blockAccessListHash: header.blockAccessListHash == nil ? nil : BlockAccessList.empty.ethereumHash,
             slotNumber: header.slotNumber)
+        derived.form = header.form
+        return derived
     }
 }

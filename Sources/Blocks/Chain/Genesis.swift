@@ -139,6 +139,7 @@ public final class Genesis: Sendable {
         baseFeePerGas: UInt256 = 1_000_000_000, accounts: [GenesisAccount]
     ) throws(GenesisError) {
         try Genesis.check(rules, gasLimit: gasLimit)
+        try Genesis.check(baseFee: baseFeePerGas, under: rules)
         let canonical: [GenesisAccount] = try Genesis.allAccounts(given: accounts, rules, council)
         let root: Hash32 = MerkleTrie.root(ofHashed: canonical.map { keccak256($0.address) }) {
             $1.append(canonical[$0].leaf)
@@ -154,6 +155,7 @@ public final class Genesis: Sendable {
         stateRoot: Hash32, loadingAccounts load: @escaping @Sendable () -> [GenesisAccount]
     ) throws(GenesisError) {
         try Genesis.check(rules, gasLimit: gasLimit)
+        try Genesis.check(baseFee: baseFeePerGas, under: rules)
         self.init(rules, council, timestampMilliseconds, gasLimit, baseFeePerGas, stateRoot, .deferred(load))
     }
 
@@ -170,12 +172,13 @@ public final class Genesis: Sendable {
         self.allocation = Mutex(allocation)
         let blockExtension = Genesis.blockExtension(
             council, timestampMilliseconds, start.lastBlock ?? origin?.pin, start.gas)
+        let hasBeaconRoot: Bool = rules.headerForm >= .cancun
         header = Header(
             stateRoot: root, number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
-            baseFeePerGas: baseFeePerGas, excessBlobGas: rules.blobs?.initialExcess ?? 0,
-            parentBeaconBlockRoot: rules.hash, blockAccessListHash: rules.emptyAccessListHash,
-            slotNumber: rules.slotNumber)
+            prevRandao: hasBeaconRoot ? .zero : rules.hash, baseFeePerGas: baseFeePerGas,
+            excessBlobGas: rules.blobs?.initialExcess ?? 0, parentBeaconBlockRoot: hasBeaconRoot ? rules.hash : .zero
+        ).conforming(to: rules)
         hash = header.hash
     }
 
@@ -215,8 +218,8 @@ public final class Genesis: Sendable {
 
     /// Block 0. It has no parent and no seals.
     ///
-    /// `nextCouncilHash` in its extension binds the council, and `parentBeaconBlockRoot` in its header, which no
-    /// other block uses, binds the rules: the parent of a genesis block is what was agreed on before.
+    /// `nextCouncilHash` in its extension binds the council, and `parentBeaconBlockRoot` in its header binds the
+    /// rules. In a header without that field, `prevRandao` does.
     public func block() -> Block {
         Block(
             header: header, transactions: [],
@@ -275,6 +278,15 @@ public final class Genesis: Sendable {
     private static func check(_ gasLimit: Gas, under rules: ChainRules) throws(GenesisError) {
         guard gasLimit >= rules.gasLimitMin else {
             throw .gasLimit(expectedAtLeast: rules.gasLimitMin, found: gasLimit)
+        }
+    }
+
+    /// A header without a base fee cannot state any other than 0.
+    private static func check(baseFee: UInt256, under rules: ChainRules) throws(GenesisError) {
+        guard rules.headerForm < .london else { return }
+        let start: ChainStart = rules.start ?? ChainStart()
+        guard baseFee.isZero, start.gas.bounding(start.baseFee ?? 0).isZero else {
+            throw .feature(.rejected(FeatureEntry.exactHeaders.name, reason: "a chain before London has no base fee"))
         }
     }
 

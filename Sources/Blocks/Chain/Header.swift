@@ -1,10 +1,10 @@
 import Crypto
 public import Primitives
 
-/// A block header with all fields of Ethereum's Osaka fork, in their order (execution-specs, `osaka/blocks.py`).
+/// A block header with Ethereum's fields, in their order (execution-specs, `blocks.py` of each fork).
 ///
 /// Fields without a use on this chain hold the constants that Ethereum prescribes for them, so that any Ethereum
-/// client recomputes the hash.
+/// client recomputes the hash. A field that the header's `form` lacks reads as its default value.
 public struct Header: Hashable, Sendable {
     public var parentHash: Hash32
     /// Always `Header.emptyOmmersHash` (EIP-3675).
@@ -15,7 +15,7 @@ public struct Header: Hashable, Sendable {
     public var transactionsRoot: Hash32
     public var receiptsRoot: Hash32
     public var logsBloom: LogsBloom
-    /// Always 0 (EIP-3675).
+    /// 0 from Paris on (EIP-3675). See `ChainRules.difficulty`.
     public var difficulty: UInt256
     public var number: Height
     public var gasLimit: Gas
@@ -35,14 +35,16 @@ public struct Header: Hashable, Sendable {
     /// Both are 0 on a chain without the `blobs` amendment (EIP-4844).
     public var blobGasUsed: Gas
     public var excessBlobGas: Gas
-    /// Zero but in the genesis block, where it is the hash of the rules (EIP-4788's field; there is no beacon chain).
+    /// The hash of the rules in the genesis block, and otherwise zero unless an override sets it (EIP-4788).
     public var parentBeaconBlockRoot: Hash32
     /// Always `Header.emptyRequestsHash` (EIP-7685).
     public var requestsHash: Hash32
     /// From Amsterdam on (EIP-7928).
     public var blockAccessListHash: Hash32?
-    /// From Amsterdam on (EIP-7843). It is encoded only together with `blockAccessListHash`.
+    /// From Amsterdam on (EIP-7843). If only one of these two is set, the other is encoded as zero.
     public var slotNumber: UInt64?
+    /// At most Prague's, because the later fields are optional.
+    private var shortestForm: HeaderForm = .prague
 
     /// keccak(rlp([])).
     public static let emptyOmmersHash = Hash32(
@@ -95,6 +97,19 @@ public struct Header: Hashable, Sendable {
 
     /// keccak(rlp(header)), computed anew at each call: five permutations. `Block.hash` keeps it.
     public var hash: Hash32 { keccak256(rlp) }
+
+    /// The fields that are encoded. A value other than the default extends the form to its field, so that the hash
+    /// covers everything that can be read from a header.
+    package var form: HeaderForm {
+        get {
+            if blockAccessListHash != nil || slotNumber != nil { return .amsterdam }
+            if shortestForm == .prague || requestsHash != Header.emptyRequestsHash { return .prague }
+            if blobGasUsed != 0 || excessBlobGas != 0 || parentBeaconBlockRoot != .zero { return .cancun }
+            if withdrawalsRoot != Header.emptyTrieRoot { return max(shortestForm, .shanghai) }
+            return baseFeePerGas.isZero ? shortestForm : max(shortestForm, .london)
+        }
+        set { shortestForm = min(newValue, .prague) }
+    }
 }
 
 extension Header: RLPEncodable, RLPDecodable {
@@ -115,19 +130,24 @@ extension Header: RLPEncodable, RLPDecodable {
             list.append(extraData)
             list.append(prevRandao)
             list.append((0..<8).map { UInt8(truncatingIfNeeded: nonce >> (56 - 8 * $0)) })
+            let form: HeaderForm = self.form
+            guard form >= .london else { return }
             list.append(baseFeePerGas)
+            guard form >= .shanghai else { return }
             list.append(withdrawalsRoot)
+            guard form >= .cancun else { return }
             list.append(blobGasUsed)
             list.append(excessBlobGas)
             list.append(parentBeaconBlockRoot)
+            guard form >= .prague else { return }
             list.append(requestsHash)
-            guard let blockAccessListHash, let slotNumber else { return }
-            list.append(blockAccessListHash)
-            list.append(slotNumber)
+            guard form >= .amsterdam else { return }
+            list.append(blockAccessListHash ?? .zero)
+            list.append(slotNumber ?? 0)
         }
     }
 
-    /// Takes any values in the fields, also those that no valid block has: `validate` names them.
+    /// Takes any form and any values in the fields, also those that no valid block has: `validate` names them.
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list = try decoder.list()
         parentHash = try list.hash()
@@ -145,16 +165,30 @@ extension Header: RLPEncodable, RLPDecodable {
         extraData = try list.bytes(max: Header.extraDataBytes)
         prevRandao = try list.hash()
         nonce = try list.bytes(exactly: 8).reduce(0) { $0 << 8 | UInt64($1) }
+        baseFeePerGas = 0
+        withdrawalsRoot = Header.emptyTrieRoot
+        blobGasUsed = 0
+        excessBlobGas = 0
+        parentBeaconBlockRoot = .zero
+        requestsHash = Header.emptyRequestsHash
+        form = try decodeLaterFields(from: &list)
+        try list.finish()
+    }
+
+    private mutating func decodeLaterFields(from list: inout RLPDecoder) throws(RLPError) -> HeaderForm {
+        if list.isAtEnd { return .istanbul }
         baseFeePerGas = try list.uint256()
+        if list.isAtEnd { return .london }
         withdrawalsRoot = try list.hash()
+        if list.isAtEnd { return .shanghai }
         blobGasUsed = try list.uint64()
         excessBlobGas = try list.uint64()
         parentBeaconBlockRoot = try list.hash()
+        if list.isAtEnd { return .cancun }
         requestsHash = try list.hash()
-        if !list.isAtEnd {
-            blockAccessListHash = try list.hash()
-            slotNumber = try list.uint64()
-        }
-        try list.finish()
+        if list.isAtEnd { return .prague }
+        blockAccessListHash = try list.hash()
+        slotNumber = try list.uint64()
+        return .amsterdam
     }
 }

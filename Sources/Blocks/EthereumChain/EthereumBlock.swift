@@ -36,10 +36,19 @@ public struct EthereumBlock: Sendable {
 
     /// A block of this project's chain as Ethereum has it: without the extension, which the header's extra data names.
     public init(_ block: Block) {
-        (header, transactions, ommers, withdrawals) = (EthereumHeader(block.header), block.transactions, [], [])
+        header = EthereumHeader(block.header)
+        transactions = block.transactions
+        ommers = []
+        withdrawals = header.withdrawalsRoot.map { _ in [] }
+        hash = block.hash
         let bare = Block.Encoding(
             header: block.encoding.header, transactions: block.encoding.transactions, extension: [])
-        (hash, countedBytes) = (block.hash, bare.byteCount)
+        countedBytes = withdrawals == nil ? nil : bare.byteCount
+    }
+
+    /// A block that pays no withdrawals. It has their empty list if its header has their root.
+    package init(withoutWithdrawals header: EthereumHeader, transactions: [Transaction] = []) {
+        self.init(header: header, transactions: transactions, withdrawals: header.withdrawalsRoot.map { _ in [] })
     }
 
     /// The same block by the hash that its network has for it.

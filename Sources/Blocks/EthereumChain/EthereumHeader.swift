@@ -106,6 +106,31 @@ public struct EthereumHeader: Hashable, Sendable {
         requestsHash = header.requestsHash
         blockAccessListHash = header.blockAccessListHash
         slotNumber = header.slotNumber
+        removeFields(after: header.form)
+    }
+
+    /// Gives an unsealed header of a council's chain the difficulty that `rules` prescribe, and no field that they lack.
+    package mutating func conform(to rules: ChainRules) {
+        difficulty = rules.difficulty(prevRandao: prevRandao)
+        blockAccessListHash = blockAccessListHash ?? rules.emptyAccessListHash
+        slotNumber = slotNumber ?? rules.slotNumber
+        removeFields(after: rules.headerForm)
+    }
+
+    /// Removes the fields that `form` lacks.
+    package mutating func removeFields(after form: HeaderForm) {
+        if form < .london { baseFeePerGas = nil }
+        if form < .shanghai { withdrawalsRoot = nil }
+        if form < .cancun {
+            blobGasUsed = nil
+            excessBlobGas = nil
+            parentBeaconBlockRoot = nil
+        }
+        if form < .prague { requestsHash = nil }
+        if form < .amsterdam {
+            blockAccessListHash = nil
+            slotNumber = nil
+        }
     }
 }
 

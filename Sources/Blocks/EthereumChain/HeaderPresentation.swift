@@ -1,7 +1,10 @@
 package import Chain
 import Primitives
 
-/// How JSON-RPC shows a council's header, whose encoding and hash have the same fields under every hardfork.
+/// How JSON-RPC shows a council's header.
+///
+/// It changes only headers that have Prague's fields under an earlier hardfork: those of a chain without the
+/// `exactHeaders` amendment, and of its state files.
 package struct HeaderPresentation: Hashable, Sendable {
     fileprivate let hardfork: Hardfork
     /// Whether the fields of Shanghai, Cancun and Prague are omitted before these hardforks.
@@ -22,16 +25,11 @@ extension EthereumHeader {
         if hardfork < .london, baseFeePerGas == 0 { header.baseFeePerGas = nil }
         // The opcode DIFFICULTY returns the mix hash, and clients must see the same value as contracts.
         if hardfork < .paris, difficulty.isZero { header.difficulty = UInt256(prevRandao) }
-        guard presentation.omitsLaterFields else { return header }
-        if hardfork < .shanghai { header.withdrawalsRoot = nil }
-        if hardfork < .cancun {
-            (header.blobGasUsed, header.excessBlobGas, header.parentBeaconBlockRoot) = (nil, nil, nil)
-        }
-        if hardfork < .prague { header.requestsHash = nil }
+        if presentation.omitsLaterFields { header.removeFields(after: max(HeaderForm(hardfork), .london)) }
         return header
     }
 
-    package var hidesWithdrawals: Bool { withdrawalsRoot != nil && shown.withdrawalsRoot == nil }
+    package var showsWithdrawals: Bool { shown.withdrawalsRoot != nil }
 
     /// The same header, shown with exactly the fields that its hash covers.
     package var asEncoded: EthereumHeader {

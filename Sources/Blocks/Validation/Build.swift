@@ -117,8 +117,8 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
                 ?? prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
             baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent),
             excessBlobGas: chain.rules.excessBlobGas(after: parent, runLength: parentExtension.runLength),
-            parentBeaconBlockRoot: overridden.beaconRoot ?? .zero, blockAccessListHash: chain.rules.emptyAccessListHash,
-            slotNumber: chain.rules.slotNumber)
+            parentBeaconBlockRoot: overridden.beaconRoot ?? .zero
+        ).conforming(to: chain.rules)
         transactionRules = TransactionRules(header, under: chain.rules)
         execution = try BlockExecution(header, cheats, on: chain, reading: ledger)
         execution.reserve(transactions: request.candidates.count)

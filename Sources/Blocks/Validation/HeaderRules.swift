@@ -8,7 +8,7 @@ public import Primitives
 ///   - committee: The committee of the header's height.
 ///   - council: The council that seals the header's height.
 ///   - chain: Says whether members of the council may come and go.
-/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `overrides` or `proposer`.
+/// - Throws: `extraData`, `baseFee`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `overrides` or `proposer`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, committee: Committee, council: Council, round: RoundBound,
     on chain: ChainSpec
@@ -16,8 +16,8 @@ public func checkHeader(
     try require(
         .extraData, header.extraData == blockExtension.hash.bytes, expected: "\(blockExtension.hash)",
         found: header.extraData.hex)
-    try checkFixedFields(header, blockExtension, hasBlobs: chain.rules.blobs != nil)
-    try checkAmsterdamFields(header, under: chain.rules)
+    try checkForm(of: header, under: chain.rules)
+    try checkFixedFields(header, blockExtension, under: chain.rules)
     try checkNextCouncil(blockExtension, after: council, on: chain)
     try require(
         .timestamp, header.timestamp == blockExtension.timestampMilliseconds / 1_000,
@@ -111,11 +111,22 @@ private func checkGasLimit(_ header: Header, after parent: Header, under rules: 
         found: header.gasLimit.grouped)
 }
 
-private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension, hasBlobs: Bool) throws(BlockFault) {
+private func checkForm(of header: Header, under rules: ChainRules) throws(BlockFault) {
+    let expected: HeaderForm = rules.headerForm
+    let found: HeaderForm = header.form
+    try require(
+        expected == .istanbul && found == .london ? .baseFee : .fixedFields, found == expected,
+        expected: "a header of \(expected.fieldCount) fields", found: "\(found.fieldCount) fields")
+}
+
+private func checkFixedFields(
+    _ header: Header, _ blockExtension: BlockExtension, under rules: ChainRules
+) throws(BlockFault) {
+    let hasBlobs: Bool = rules.blobs != nil
     func demand<Value: Equatable>(_ name: String, _ found: Value, _ expected: Value) throws(BlockFault) {
         try require(.fixedFields, found == expected, expected: "\(name) \(expected)", found: "\(found)")
     }
-    try demand("difficulty", header.difficulty, 0)
+    try demand("difficulty", header.difficulty, rules.difficulty(prevRandao: header.prevRandao))
     try demand("nonce", header.nonce, 0)
     try demand("ommersHash", header.ommersHash, Header.emptyOmmersHash)
     try demand("withdrawalsRoot", header.withdrawalsRoot, Header.emptyTrieRoot)
@@ -127,25 +138,13 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand(
         "parentBeaconBlockRoot", header.parentBeaconBlockRoot, blockExtension.cheats.settings.beaconRoot ?? .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)
+    try demand("slotNumber", header.slotNumber ?? 0, rules.slotNumber ?? 0)
     try demand(
         "prevRandao", header.prevRandao,
         blockExtension.cheats.settings.prevRandao ?? prevRandao(parentHash: header.parentHash, number: header.number))
     try demand(
         "extension version", blockExtension.version,
         blockExtension.expectedVersion)
-}
-
-/// A header has both of Amsterdam's fields, or neither before that hardfork.
-private func checkAmsterdamFields(_ header: Header, under rules: ChainRules) throws(BlockFault) {
-    func text(_ slot: UInt64?) -> String { slot.map { "slotNumber \($0)" } ?? "no slotNumber" }
-    try require(
-        .fixedFields, header.slotNumber == rules.slotNumber, expected: text(rules.slotNumber),
-        found: text(header.slotNumber))
-    let isDue: Bool = rules.hardfork >= .amsterdam
-    try require(
-        .fixedFields, (header.blockAccessListHash != nil) == isDue,
-        expected: isDue ? "a blockAccessListHash" : "no blockAccessListHash",
-        found: header.blockAccessListHash.map { "\($0)" } ?? "none")
 }
 
 /// The block pays the proposer of the round in which it was first proposed, and that round is not above the bound.

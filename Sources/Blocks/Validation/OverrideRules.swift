@@ -25,6 +25,9 @@ extension ChainRules {
         case .gasLimit(0) where hasExtendedOverrides: return nil
         case .gasLimit(let gas) where gas < lowestGasLimit || gas > Self.overriddenGasLimitMax:
             return "the gas limit must be from \(lowestGasLimit.grouped) to \(Self.overriddenGasLimitMax.grouped)"
+        case .baseFee(let fee) where headerForm < .london && !fee.isZero:
+            return "a chain before London has no base fee"
+        case .beaconRoot where headerForm < .cancun: return "a chain before Cancun has no beacon root"
         case .beaconRoot where !hasExtendedOverrides:
             return "this chain cannot set a beacon root; create a new network with --like anvil"
         case .mine(_, let run) where run > 0 && !allowsEmptyRuns:

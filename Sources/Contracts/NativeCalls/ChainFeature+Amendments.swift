@@ -6,6 +6,7 @@ extension ChainFeature {
     package static let amendments: [ChainFeature] = [
         amendment(BlobRules.featureName) { $0.blobsProblem },
         amendment(FeatureEntry.escrowRefunds.name),
+        amendment(FeatureEntry.exactHeaders.name),
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         .rewardTokens,

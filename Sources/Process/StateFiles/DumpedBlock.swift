@@ -27,7 +27,7 @@ struct DumpedBlock: Sendable {
     static let typeTags: [String] = ["Legacy", "EIP2930", "EIP1559", "EIP4844", "EIP7702"]
 
     init(derived header: EthereumHeader, hash: Hash32) {
-        (block, isDerived) = (EthereumBlock(header: header, transactions: []).named(hash), true)
+        (block, isDerived) = (EthereumBlock(withoutWithdrawals: header).named(hash), true)
     }
 
     /// - Parameter entries: Its items of `transactions`, in order.

@@ -50,6 +50,7 @@ extension LabRun {
         if let entry = settings.hardfork?.entry { rules.features.append(entry) }
         rules.codeBytesMax = settings.codeBytesMax ?? rules.hardfork.codeBytesMax
         rules.canHaveChildren = rules.hardfork.childrenProblem == nil
+        if rules.hardfork.needsExactHeaders { rules.features.append(.exactHeaders) }
         if rules.hardfork < .london { rules.hasFixedBaseFee = true }
         // Other scenarios keep their genesis, and with it their runs.
         if needsBlobs, rules.hardfork >= .cancun {

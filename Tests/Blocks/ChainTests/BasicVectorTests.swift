@@ -13,14 +13,14 @@ import Testing
 /// - `keyaddrtest.json`: account keys, tested with Crypto.
 /// - `keystore.json`: encrypted key files, which nothing here reads.
 @Suite(.enabled(if: Fixtures.arePresent)) struct BasicVectorTests {
-    /// The header is Frontier's, of 15 fields, and so no `Header`. Its constants and the way it is hashed are ours.
+    /// The header is Frontier's, of 15 fields. Its constants and the way it is hashed are ours.
     @Test func `the main net's genesis has our constants and our hash`() throws {
         let vector = try Fixtures.object("basic/genesishashestest.json")
         var decoder = RLPDecoder(try vector.bytes("genesis_rlp_hex"))
         var block = try decoder.list()
         let rawHeader = try block.rawItem()
         #expect(keccak256(rawHeader) == (try vector.hash("genesis_hash")))
-        #expect(throws: RLPError.self) { try Header(rlp: rawHeader) }
+        #expect(try Header(rlp: rawHeader).rlp == rawHeader)
         var outer = RLPDecoder(rawHeader)
         var header = try outer.list()
         #expect(try header.hash() == .zero)

@@ -99,7 +99,6 @@ struct `A chain under Amsterdam` {
         #expect(built.block.header.slotNumber == 0)
         #expect(try BlockAccessList(rlp: built.accessList.rlp) == built.accessList)
         #expect(chain.fault(of: block(built) { $0.blockAccessListHash = .zero })?.rule == .blockAccessListHash)
-        #expect(chain.fault(of: block(built) { $0.blockAccessListHash = nil })?.rule == .fixedFields)
         #expect(chain.fault(of: block(built) { $0.slotNumber = 1 })?.rule == .fixedFields)
     }
 

@@ -71,7 +71,7 @@ class ReferenceChain:
         values = {
             "chain_id": U64(self.chain_id), "state": self.state, "block_hashes": self.hashes[-256:],
             "coinbase": Bytes20(raw(block["miner"])), "prev_randao": Bytes32(raw(block["mixHash"])),
-            "time": U256(int(block["timestamp"], 16)), "excess_blob_gas": U64(int(block["excessBlobGas"], 16)),
+            "time": U256(int(block["timestamp"], 16)), "excess_blob_gas": U64(int(block.get("excessBlobGas", "0x0"), 16)),
             "parent_beacon_block_root": Bytes32(bytes(32))}
         for ours, theirs in ("number", "number"), ("gasLimit", "block_gas_limit"), ("baseFeePerGas", "base_fee_per_gas"):
             values[theirs] = Uint(int(block.get(ours, "0x0"), 16))

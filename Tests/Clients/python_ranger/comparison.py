@@ -326,11 +326,13 @@ def check_lying_node(comparison, height):
     for expected, sealed in {
         ("HEADER", "fixedFields"): forger.seal(block, difficulty=1),
         ("HEADER", "nextCouncil"): forger.seal(other_council),
-        ("BODY", "fixedFields"): forger.seal(block, blob_gas_used=1 << 17),
+        ("BODY", "fixedFields"): forger.seal(block, optional_blob_gas_used=1 << 17),
         ("BODY", "transactionSignature"): forger.seal(unsigned, transactions_root=list_root(unsigned.envelopes())),
         ("EXEC", "gasUsed"): forger.seal(block, gas_used=1),
     }.items():
         assert comparison.verdict(follower.check(sealed).proof)[:2] == expected
+    for other_form in (dict.fromkeys(block.header._fields[15:]), {"requests_hash": None}, {"block_access_list_hash": ZERO_HASH, "slot_number": 0}):
+        assert comparison.verdict(follower.check(forger.seal(block, **other_form)).proof)[:2] == ("HEADER", "fixedFields")
 
     assert follower.check(honest.blocks[height]) == Verdict()
     rival = answers[hex(height)] = forger.seal(block, gas_used=1)

@@ -146,7 +146,7 @@ class Forger:
 
     def base_fee_proof(self, height):
         parent, block = self.follower.parent_of(height), self.follower.blocks[height].block
-        block, certificate = self.seal(block, base_fee=block.header.base_fee + 1)
+        block, certificate = self.seal(block, optional_base_fee=block.header.base_fee + 1)
         evidence = [block.header, block.extension, [0, certificate], [1, parent.header, parent.extension]]
         return encode([2, proofs.HEADER, evidence, self.follower.era_at(height).record])
 

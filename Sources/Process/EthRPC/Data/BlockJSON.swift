@@ -30,7 +30,7 @@ extension JSONWriter {
         beginArray()
         for ommer in loaded.block.ommers { hex(ommer.hash) }
         endArray()
-        if let withdrawals = loaded.block.withdrawals, !loaded.header.hidesWithdrawals { self.withdrawals(withdrawals) }
+        if let withdrawals = loaded.block.withdrawals, loaded.header.showsWithdrawals { self.withdrawals(withdrawals) }
         if let end = try loaded.runEnd() {
             name("runEnd")
             quantity(end)
@@ -94,7 +94,7 @@ extension JSONWriter {
         name("uncles")
         beginArray()
         endArray()
-        if !pending.header.hidesWithdrawals { withdrawals([]) }
+        if pending.header.showsWithdrawals { withdrawals([]) }
         endObject()
     }
 
@@ -127,11 +127,12 @@ extension JSONWriter {
         if klaytn != nil { klaytnMembers(of: next, milliseconds: 0) }
         name("size")
         quantity(next.rlp.count)
-        for list in ["transactions", "uncles", "withdrawals"] as [StaticString] {
+        for list in ["transactions", "uncles"] as [StaticString] {
             name(list)
             beginArray()
             endArray()
         }
+        if next.showsWithdrawals { withdrawals([]) }
         endObject()
     }
 
@@ -234,7 +235,7 @@ extension EthereumHeader {
         self = head.header
         parentHash = head.hash
         number += 1
-        baseFeePerGas = baseFee
+        if baseFeePerGas != nil || !baseFee.isZero { baseFeePerGas = baseFee }
         gasUsed = 0
         prevRandao = Validation.prevRandao(parentHash: head.hash, number: number)
         transactionsRoot = Header.emptyTrieRoot

@@ -42,16 +42,23 @@ extension TestnetManifest {
 
     /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
     func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
-        // Only the overrides concern a chain that stands alone and has no economy.
-        let needsAll = acceptsChildren || self.parent != nil || self.economy != nil
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
-            // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.
-            .filter { $0 != BlobRules.featureName }
-            .filter { $0 == FeatureEntry.overrides.name ? isForDevelopment : needsAll }
+            .filter(needs(amendment:))
             .filter { name in self.parent == nil || parentFeatures.contains { $0.name == name } }
             .filter { document[SettingTable.key(\.features)]?[$0] != false }
             .map { $0 == tree.name ? tree : FeatureEntry(name: $0) }
+    }
+
+    private func needs(amendment name: String) -> Bool {
+        switch name {
+        // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.
+        case BlobRules.featureName: false
+        case FeatureEntry.exactHeaders.name: self.hardfork.needsExactHeaders
+        case FeatureEntry.overrides.name: isForDevelopment
+        // The others do not concern a chain that stands alone and has no economy.
+        default: acceptsChildren || self.parent != nil || self.economy != nil
+        }
     }
 
     /// Makes it that of a child. What the file names itself stays as it is.

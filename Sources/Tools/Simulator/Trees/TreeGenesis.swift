@@ -93,7 +93,7 @@ extension SimulatedNetwork {
             rules.isForDevelopment || $0.name != FeatureEntry.overrides.name
         }
         .filter { $0.name != FeatureEntry.servicePartners.name || root == nil && features.contains(.economy) }
-        .filter { $0.name != BlobRules.featureName }
+        .filter { $0.name != BlobRules.featureName && $0.name != FeatureEntry.exactHeaders.name }
         .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
         return rules
     }
