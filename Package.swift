@@ -85,7 +85,7 @@ let contracts: [Target] = [
     pure("Wasm", uses: ["Primitives", "Crypto"]),
     // `ChainView`, which is all that an agent can do with a chain; `ChainCursor`, which reports commits and rollbacks;
     // `TransactionSender`.
-    pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs"]),
+    pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "FaultProofs"]),
     // What channel and Plasma nodes share: durable records, deadlines, and sending the calls that are due.
     pure("OffChain", uses: ["Primitives", "Crypto", "ChainAccess"]),
     // How a contract written in Swift is called and charged, and `ChainFeature`.

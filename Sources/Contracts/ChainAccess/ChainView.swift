@@ -67,15 +67,20 @@ public struct BlockSummary: Hashable, Sendable {
     public var timestamp: UInt64
     public var gasLimit: Gas
     public var baseFee: UInt256
+    /// Nil before Amsterdam.
+    public var accessListHash: Hash32?
 
     /// How many items of a batch fit into one transaction, with a tenth of its gas for the rest.
     public func capacity(gasEach: Gas, countMax: Int) -> Int {
         max(1, min(countMax, Int(min(gasLimit, TransactionSender.gasMax) / 10 * 9 / gasEach)))
     }
 
-    public init(height: Height, hash: Hash32, timestamp: UInt64, gasLimit: Gas, baseFee: UInt256) {
+    public init(
+        height: Height, hash: Hash32, timestamp: UInt64, gasLimit: Gas, baseFee: UInt256, accessListHash: Hash32? = nil
+    ) {
         (self.height, self.hash, self.timestamp) = (height, hash, timestamp)
         (self.gasLimit, self.baseFee) = (gasLimit, baseFee)
+        self.accessListHash = accessListHash
     }
 }
 

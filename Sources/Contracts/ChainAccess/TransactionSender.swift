@@ -39,7 +39,6 @@ public struct TransactionSender: Sendable {
     /// Blocks that may pass a transaction over before it is offered to other nodes.
     static let rebroadcastBlocks: Height = 4
     private static let underestimatedMax: Int = 16
-    private static let transferGas: Gas = 21_000
     /// Enough for a typical duty, such as answering the close of a channel.
     private static let dutyGas: Gas = 300_000
     /// Blocks after which a pending transaction is an `obstacle`.
@@ -75,8 +74,12 @@ public struct TransactionSender: Sendable {
     /// A call that would revert throws, with its reason.
     public func gasLimit(for call: ContractCall, on chain: some ChainView) async throws(ChainError) -> Gas {
         do throws(ChainError) {
-            let limit: Gas = min(Self.gasMax, try await chain.estimateGas(of: call, from: account)) * 5 / 4
-            return min(Self.gasMax, underestimated.contains(call) ? 2 * limit : limit)
+            let estimate: Gas = try await chain.estimateGas(of: call, from: account)
+            // A higher estimate shows that the chain allows more, as Amsterdam does for new state (EIP-8037).
+            let ceiling: Gas =
+                estimate > Self.gasMax ? min(try await chain.head().gasLimit, Gas(UInt32.max)) : Self.gasMax
+            let limit: Gas = min(ceiling, estimate) * 5 / 4
+            return min(ceiling, underestimated.contains(call) ? 2 * limit : limit)
         } catch {
             guard case .rejected = error, case let balance = try await chain.balance(of: account), balance < call.value
             else { throw error }
@@ -273,7 +276,8 @@ public struct TransactionSender: Sendable {
             blocked = (progress.nonce, progress.head)
             do throws(ChainError) {
                 try await chain.submit(
-                    sign(empty, nonce: progress.nonce, gasLimit: Self.transferGas, fees: fees, on: chain))
+                    sign(empty, nonce: progress.nonce, gasLimit: GasAllowance.transfer.execution, fees: fees, on: chain)
+                )
             } catch {
                 reason = .notAccepted(error)
                 if error.rejection == .nonceTaken, fees.cap >> 128 == 0 { cancellation = (progress.nonce, fees) }

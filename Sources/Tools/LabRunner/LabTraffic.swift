@@ -47,6 +47,7 @@ struct LabTraffic: Sendable {
             token = try await LoadToken.deploy(
                 for: keys.map(\.address), each: Self.transfersEach, in: network, on: setup)
         }
+        let gas: Gas = (token == nil ? .funding : LoadToken.transferAllowance).limit(under: try network.rules())
         let chain = network.chainClient(timeout: Self.timeout)
         let validators = network.record.council.map { network.client($0, timeout: Self.timeout) }
         defer { for client in validators { client.close() } }
@@ -54,7 +55,7 @@ struct LabTraffic: Sendable {
         repeat {
             for index in senders.indices {
                 // Scenarios stop and partition nodes on purpose, so failures are expected. The next turn tries again.
-                try? await submit(from: &senders[index], token, on: chain)
+                try? await submit(from: &senders[index], token, gas: gas, on: chain)
             }
             // The client's node may be cut off, so every validator gets the newest transactions directly.
             let calls = senders.compactMap(\.pending.last).map {
@@ -66,12 +67,11 @@ struct LabTraffic: Sendable {
     }
 
     private func submit(
-        from sender: inout TransactionSender, _ token: LoadToken?, on chain: ChainClient
+        from sender: inout TransactionSender, _ token: LoadToken?, gas: Gas, on chain: ChainClient
     ) async throws(ChainError) {
         _ = try await sender.update(on: chain)
         let receiver = LoadToken.receiver(for: sender.account)
         let call = token.map { ContractCall(to: $0.address, data: LoadToken.transfer(to: receiver)) }
-        let gas = token == nil ? GasSchedule.transaction : LoadToken.transferGas
         try await sender.submit(call ?? ContractCall(to: receiver, value: 1), gasLimit: gas, on: chain)
     }
 }

@@ -39,8 +39,9 @@ package struct Faucet: Sendable {
         }
         var balances = try await balancesAfterDeposits(of: payers)
         let level = try await onChain { () throws(ChainError) in try await chain.fees() }
+        let gas: Gas = GasAllowance.funding.limit(under: try network.rules())
         // Twice the offer, so that the transfer can be repriced.
-        let fee = FeePolicy.prompt.offer(at: level, balance: .max).cap * UInt256(2 * GasSchedule.transaction)
+        let fee = FeePolicy.prompt.offer(at: level, balance: .max).cap * UInt256(2 * gas)
         var transfers = [[ContractCall]](repeating: [], count: payers.count)
         for payment in payments {
             // The richest account pays, so that none runs out before the others.
@@ -59,7 +60,7 @@ package struct Faucet: Sendable {
         }
         _ = try await together(Array(zip(payers, transfers))) { (batch) throws(TestnetError) in
             try await onChain { () throws(ChainError) in
-                try await chain.sendAll(batch.1, from: batch.0, gasLimit: GasSchedule.transaction)
+                try await chain.sendAll(batch.1, from: batch.0, gasLimit: gas)
             }
         }
     }

@@ -24,7 +24,8 @@ extension LoadWallet {
             }
             return try await chain.estimateGas(of: ContractCall(to: call.contract, data: call.data), from: caller)
         }
-        return min(estimate * Self.spare, try network.rules().transactionGasMax)
+        let blockGas: Gas = try await onChain { () throws(ChainError) in try await chain.head().gasLimit }
+        return min(estimate * Self.spare, try network.rules().transactionGasLimitMax, blockGas)
     }
 
     /// How many calls of a contract have failed in blocks after `head`.

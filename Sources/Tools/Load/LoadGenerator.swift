@@ -36,7 +36,8 @@ public struct LoadGenerator: Sendable {
         let senderCount = min(options.senders, max(1, total))
         let accounts = LoadWallet(network: network, chain: chain)
         let each = (total + senderCount - 1) / senderCount
-        let gas = try await gas(accounts)
+        let allowance: GasAllowance = try await gas(accounts)
+        let gas: Gas = allowance.limit(under: try network.rules())
         let feeCap = try await feeCap(for: each * senderCount, gas, accounts)
         let fees = UInt256(UInt64(each)) * feeCap * UInt256(gas)
         report("funding \(senderCount.counted("sender"))")
@@ -66,27 +67,30 @@ public struct LoadGenerator: Sendable {
             if let call = options.call { outcome.failedCount = try await accounts.failures(of: call, since: head) }
         }
         if options.transfersPerSecond != nil {
-            outcome.shortfall = try await goal(total, gas).shortfall(of: outcome, command: network.command)
+            // Only transfers to strangers keep creating state.
+            let typical: Gas = options.strangers == nil ? allowance.execution : gas
+            outcome.shortfall = try await goal(total, typical).shortfall(of: outcome, command: network.command)
         }
         return outcome
     }
 
     /// What one transaction may take.
-    private func gas(_ accounts: LoadWallet) async throws(TestnetError) -> Gas {
+    private func gas(_ accounts: LoadWallet) async throws(TestnetError) -> GasAllowance {
         switch options.kind {
-        case .transfer: return GasSchedule.transaction
+        case .transfer: return options.strangers == nil ? .transfer : .funding
         case .feeDelegated:
             guard try network.rules().hasKlaytnTransactions else {
                 throw .operation(
                     "fee delegation is not available", reason: "the chain was created without Klaytn transaction types")
             }
-            return GasSchedule.transaction + GasSchedule.feePayer
-        case .erc20: return LoadToken.transferGas
+            return GasAllowance(
+                GasSchedule.transaction + GasSchedule.feePayer, newAccounts: options.strangers == nil ? 0 : 1)
+        case .erc20: return LoadToken.transferAllowance
         case .call:
             guard let call = options.call else {
                 throw .operation("cannot send calls", reason: "no contract was specified")
             }
-            return try await accounts.gas(for: call)
+            return GasAllowance(try await accounts.gas(for: call))
         }
     }
 

@@ -1,6 +1,6 @@
 package import ABI
 internal import Chain
-internal import ChainAccess
+package import ChainAccess
 package import ChainClient
 internal import Configuration
 internal import Crypto
@@ -15,7 +15,7 @@ package struct LoadToken: Sendable {
     static let amount: UInt256 = 1
     /// More than a transfer takes, also to an account that had none.
     package static let transferGas: Gas = 70_000
-    private static let creationGas: Gas = 1_000_000
+    package static let transferAllowance: GasAllowance = GasAllowance(transferGas, newSlots: 1)
     package static let supply: UInt256 = 1_000_000_000
 
     // MARK: Calls (Contract ABI Specification)
@@ -55,13 +55,14 @@ package struct LoadToken: Sendable {
             throw .operation("cannot deploy the token", reason: "more than \(supply.grouped) transfers were requested")
         }
         let creation = ContractCall(to: nil, data: try initCode())
+        let gas: Gas = transferAllowance.limit(under: try network.rules())
         return try await onChain { () throws(ChainError) in
-            guard let address = try await chain.send(creation, from: key, gasLimit: creationGas).createdContract else {
+            guard let address = try await chain.send(creation, from: key).createdContract else {
                 throw ChainError.malformed("the receipt of the token's deployment has no contract address")
             }
             let share = UInt256(UInt64(each)) * amount
             let transfers = owners.map { ContractCall(transferMethod, ($0, share), to: address) }
-            try await chain.sendAll(transfers, from: key, gasLimit: transferGas)
+            try await chain.sendAll(transfers, from: key, gasLimit: gas)
             return LoadToken(address: address)
         }
     }

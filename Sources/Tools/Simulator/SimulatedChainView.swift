@@ -56,7 +56,8 @@ package final class SimulatedChainView: ChainView {
         self.block(block).map { block in
             BlockSummary(
                 height: block.number, hash: block.hash, timestamp: block.header.timestamp,
-                gasLimit: block.header.gasLimit, baseFee: block.header.baseFeePerGas)
+                gasLimit: block.header.gasLimit, baseFee: block.header.baseFeePerGas,
+                accessListHash: block.header.blockAccessListHash)
         }
     }
 

@@ -66,7 +66,8 @@ package struct ChannelChainAgent: Sendable {
     ) async throws(ChainError) {
         let block = BlockID.height(last.height)
         facts.now = ChainInstant(block: last.height, second: last.timestamp)
-        facts.secretsPerCall = last.capacity(gasEach: Self.secretGas, countMax: ChannelLimits.locksMax)
+        facts.secretsPerCall = last.capacity(
+            gasEach: Self.secretGas.limit(after: last), countMax: ChannelLimits.locksMax)
         for contract in [contracts.registry, contracts.token, contracts.network].dropFirst(facts.deployedCount) {
             guard try await !chain.code(of: contract, at: block).isEmpty else { return }
             facts.deployedCount += 1
@@ -159,7 +160,7 @@ package struct ChannelChainAgent: Sendable {
         facts.secrets = secrets
     }
 
-    private static let secretGas: Gas = 28_000
+    private static let secretGas: GasAllowance = GasAllowance(28_000, newSlots: 1)
     private static let callsPerRequestMax = 100
 
     // MARK: Sending

@@ -38,7 +38,7 @@ package struct TaskMarket: Sendable {
     /// The storage slot of `callbackGases`, which has no getter. Another would give the market another address.
     private static let callbackGasesSlot: UInt256 = 3
     /// What `finish` takes at most without a callback, for the longest output.
-    private static let finishingGas: Gas = 250_000
+    private static let finishingGas: GasAllowance = GasAllowance(250_000, newSlots: 2)
 
     package init(at address: Address) { self.address = address }
 
@@ -106,7 +106,7 @@ package struct TaskMarket: Sendable {
         guard let callbackGas = words.first?.asUInt64, callbackGas <= TransactionSender.gasMax else {
             throw .malformed("the market has no valid callbackGas for task \(task.id)")
         }
-        return Self.finishingGas + callbackGas
+        return Self.finishingGas.limit(after: try await chain.head()) + callbackGas
     }
 
     func hasClaim(

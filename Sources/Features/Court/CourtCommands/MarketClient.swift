@@ -99,7 +99,7 @@ package struct MarketClient: Sendable {
         let name: Hash32 = try await Submissions.preparing { () throws(ChainError) in try await install(question) }
         let call = try await market.posting(program: name, input: question.input, terms, on: chain)
         let receipt = try await chain.send(call, from: payer)
-        guard let log = receipt.logs.first,
+        guard let log = receipt.logs.first(where: { $0.address == market.address }),
             let id = try decoding(
                 "the Posted event", { try TaskMarketABI.posted.decode(topics: log.topics, data: log.data)?.0 })
         else { throw .failed("the receipt has no Posted event", reason: "see transaction \(receipt.transaction.hex)") }

@@ -2,6 +2,7 @@ import ABI
 import Chain
 import ChainAccess
 import Crypto
+import EVM
 import EconomyContracts
 import Primitives
 import Validation
@@ -54,14 +55,18 @@ struct AgentCall {
 
     /// - Parameter gasUsed: By the call alone, when it was tried.
     func transaction(
-        by key: AccountKey, nonce: UInt64, chainID: UInt64, fees: FeeOffer, gasUsed: Gas, gasMax: Gas
+        by key: AccountKey, nonce: UInt64, under rules: ChainRules, fees: FeeOffer, gasUsed: Gas, gasMax: Gas
     ) -> Transaction {
         var content = Transaction.Content(
-            ContractCall(to: contract, data: data, value: value), chainID: chainID, nonce: nonce, gasLimit: gasMax,
+            ContractCall(to: contract, data: data, value: value), chainID: rules.chainID, nonce: nonce,
+            gasLimit: gasMax,
             fees: fees)
         // What the call itself takes may grow a little until it runs; refunds come only afterwards.
         let known = Transaction.signed(content, by: key)
-        content.gasLimit = min(gasMax, max(known.intrinsicGas + gasUsed + gasUsed / 4 + 20_000, known.floorGas))
+        // Osaka's prices also cover the hardforks before it.
+        let fork: Fork = max(rules.fork, .osaka)
+        let needed: Gas = known.intrinsicGas(at: fork, from: key.address) + gasUsed + gasUsed / 4 + 20_000
+        content.gasLimit = min(gasMax, max(needed, known.floorGas(at: fork, from: key.address)))
         return .signed(content, by: key)
     }
 }

@@ -171,7 +171,7 @@ public struct StakingAgent: Sendable {
         var fees = FeeOffer(price: sandbox.baseFee, tip: isLate ? 2 * FeePolicy.tip : FeePolicy.tip)
         if let outbid, outbid.nonce == account.nonce { fees = fees.replacing(outbid.fees) }
         return order.transaction(
-            by: key, nonce: account.nonce, chainID: chain.rules.chainID, fees: fees,
+            by: key, nonce: account.nonce, under: chain.rules, fees: fees,
             gasUsed: gasUsed, gasMax: sandbox.transactionGasMax)
     }
 

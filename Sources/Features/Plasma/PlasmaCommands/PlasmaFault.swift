@@ -58,7 +58,7 @@ struct PlasmaFaultRun {
     private var ownSpend: (block: UInt64, entry: Bytes)?
 
     private static let amount: UInt256 = UInt64(1).klay
-    private static let attemptGas: Gas = 200_000
+    private static let attemptGas: GasAllowance = GasAllowance(200_000, newSlots: 6)
 
     init(_ fault: PlasmaFault, in fleet: PlasmaFleet, thief: String = "alice", victim: String = "bob") throws {
         (self.fault, self.fleet, contract, chain) = (fault, fleet, try fleet.contract(), fleet.view.chainClient())
@@ -149,7 +149,8 @@ struct PlasmaFaultRun {
 
     /// Sends a transaction that must revert.
     private mutating func attempt(_ call: ContractCall, by key: AccountKey, _ refusal: String) async throws {
-        let receipt = try await chain.include(call, from: key, gasLimit: Self.attemptGas)
+        let gas: Gas = Self.attemptGas.limit(after: try await chain.head())
+        let receipt = try await chain.include(call, from: key, gasLimit: gas)
         guard !receipt.succeeded else {
             throw TestnetError.operation(
                 "the contract has accepted a forbidden call", reason: "see transaction \(receipt.transaction)")
@@ -186,7 +187,7 @@ struct PlasmaFaultRun {
         do throws(ChainError) {
             try await chain.tryOut(finish, from: key.address)
             // A challenge may still get into the block first.
-            _ = try await chain.include(finish, from: key, gasLimit: Self.attemptGas)
+            _ = try await chain.include(finish, from: key, gasLimit: Self.attemptGas.limit(after: chain.head()))
         } catch {
             guard error.rejection == .reverted else { throw error }
         }

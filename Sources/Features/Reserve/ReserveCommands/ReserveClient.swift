@@ -168,7 +168,8 @@ struct ReserveClient: Sendable {
         }
         // Without a limit, so that several mints can run at once.
         let approvals: [ContractCall] = tokens.map { ContractCall(ReserveABI.approve, (address, .max), to: $0) }
-        try await Submissions.preparing { try await chain.sendAll(approvals, from: dealer, gasLimit: 100_000) }
+        let gas: Gas = GasAllowance(100_000, newSlots: 1).limit(after: try await chain.head())
+        try await Submissions.preparing { try await chain.sendAll(approvals, from: dealer, gasLimit: gas) }
         try await send(ContractCall(ReserveABI.mint, (amount, amount), to: address))
     }
 

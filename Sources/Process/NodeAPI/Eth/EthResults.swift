@@ -14,6 +14,7 @@ extension BlockSummary: JSONDocument {
         fields.required("timestamp", \.timestamp, .quantity)
         fields.required("gasLimit", \.gasLimit, .quantity)
         fields.defaulted("baseFeePerGas", \.baseFee, .quantity)
+        fields.optional("blockAccessListHash", \.accessListHash, .hash)
     }
 }
 

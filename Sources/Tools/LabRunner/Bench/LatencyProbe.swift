@@ -37,7 +37,7 @@ struct LatencyProbe {
             for nonce in first..<first + UInt64(count) {
                 let content = Transaction.Content(
                     ContractCall(to: key.address, value: 1), chainID: sender.chainID, nonce: nonce,
-                    gasLimit: GasSchedule.transaction, fees: fees)
+                    gasLimit: GasAllowance.transfer.execution, fees: fees)
                 durations.append(try await probe(.signed(content, by: key), sender, receiver))
             }
             return Percentiles(durations)

@@ -115,7 +115,8 @@ export const postAction = () => ({
       0,
     );
     const receipt = await transact({ from, to: market, value: pebPerKlay, data });
-    return `Task ${number(receipt.logs[0].topics[1])} is waiting for a solver.`;
+    const posted = receipt.logs.find((/** @type {any} */ log) => log.address === market);
+    return `Task ${number(posted.topics[1])} is waiting for a solver.`;
   },
 });
 
