@@ -56,7 +56,7 @@ public enum BlockAccess: Hashable, Sendable {
 
     /// The canonical order: by address, then field in EIP-7928's order, then slot, then index.
     public struct Key: Comparable, QuicklyHashed, Sendable {
-        enum Field: UInt8 {
+        package enum Field: UInt8 {
             case storageWrite = 0
             case storageRead = 1
             case balance = 2
@@ -67,9 +67,9 @@ public enum BlockAccess: Hashable, Sendable {
         }
 
         public let address: Address
-        let field: Field
-        let slot: UInt256
-        let index: BlockAccessIndex
+        package let field: Field
+        package let slot: UInt256
+        package let index: BlockAccessIndex
 
         public func hash(by keys: KeyHash) -> UInt64 {
             keys.hash(slot, of: keys.hash(address) ^ UInt64(index) << 8 ^ UInt64(field.rawValue))

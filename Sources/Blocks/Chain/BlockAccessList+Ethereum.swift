@@ -26,11 +26,13 @@ extension BlockAccessList {
         return encoder.bytes
     }
 
-    private var accounts: [ArraySlice<BlockAccess>] {
+    /// The entries of each account.
+    package var accounts: [ArraySlice<BlockAccess>] {
         entries.filter { $0.key.field != .result }[...].runs(of: \.address)
     }
 
-    private static func slots(
+    /// The reads or the writes of each slot.
+    package static func slots(
         _ field: BlockAccess.Key.Field, in account: ArraySlice<BlockAccess>
     ) -> [ArraySlice<BlockAccess>] {
         account.filter { $0.key.field == field }[...].runs(of: \.key.slot)

@@ -208,8 +208,7 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
 
     /// Enters `steps` in the access list, under one index.
     private mutating func note(_ steps: [TransactionEffects], at index: Int) {
-        for step in steps { accesses?.add(step) }
-        accesses?.note(at: BlockAccessIndex(index)) { journal.addedCode($0) }
+        accesses?.note(steps, at: index, in: journal)
     }
 
     mutating func begin() throws(EthereumFailure<Ledger.Failure>) {

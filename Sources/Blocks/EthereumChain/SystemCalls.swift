@@ -1,4 +1,4 @@
-import EVM
+public import EVM
 public import Primitives
 import Validation
 
@@ -40,7 +40,7 @@ public struct SystemCallRules: Hashable, Sendable {
     public init() {}
 
     /// The contracts that are asked for requests at the end of a block, by ascending type.
-    func requestContracts(at fork: Fork) -> [(type: UInt8, address: Address)] {
+    public func requestContracts(at fork: Fork) -> [(type: UInt8, address: Address)] {
         let prague: [(type: UInt8, address: Address)] = [
             (ExecutionRequests.withdrawalType, withdrawals), (ExecutionRequests.consolidationType, consolidations),
         ]

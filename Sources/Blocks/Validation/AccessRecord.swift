@@ -26,6 +26,14 @@ package struct AccessRecorder {
         for change in merged.storage { accesses.append(BlockAccess(change, at: index)) }
     }
 
+    /// Enters `steps`, which have run on `journal`, under one index.
+    package mutating func note<State: StateReader>(
+        _ steps: [TransactionEffects], at index: Int, in journal: borrowing Journal<State>
+    ) {
+        self.steps += steps
+        note(at: BlockAccessIndex(index)) { journal.addedCode($0) }
+    }
+
     /// What has been noted.
     package var list: BlockAccessList {
         do throws(BlockAccessListError) {

@@ -54,9 +54,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     public var gasLeft: Gas { gasCapacity > gasUsed ? gasCapacity - gasUsed : 0 }
 
     /// Whether not even the cheapest transaction fits.
-    public var isFull: Bool {
-        gasLeft < (block.fork < .amsterdam ? GasSchedule.transaction : AmsterdamGas.transaction)
-    }
+    public var isFull: Bool { gasLeft < block.fork.transactionGasMin }
 
     public mutating func nonce(of sender: Address) throws(State.Failure) -> UInt64 {
         try journal.peek(sender)?.nonce ?? 0

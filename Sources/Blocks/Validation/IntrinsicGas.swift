@@ -5,7 +5,7 @@ public import Primitives
 /// What Amsterdam charges a transaction before it runs (EIP-2780, EIP-7976, EIP-7981).
 extension AmsterdamGas {
     /// Recovering the sender, and reading and writing its account.
-    static let transaction: Gas = 12_000
+    fileprivate static let transaction: Gas = 12_000
     /// Writing the recipient's balance, and the transfer's log.
     fileprivate static let transactionValue: Gas = 6_000
     /// Each byte of data towards the floor. Each byte of an access list always costs this.
@@ -14,6 +14,11 @@ extension AmsterdamGas {
     fileprivate static let accessListStorageKey: Gas = 2_000
     /// Its bytes, its signature, and reading its account.
     fileprivate static let authorization: Gas = 7_816
+}
+
+extension Fork {
+    /// The gas of the cheapest transaction.
+    public var transactionGasMin: Gas { self < .amsterdam ? GasSchedule.transaction : AmsterdamGas.transaction }
 }
 
 extension Transaction {

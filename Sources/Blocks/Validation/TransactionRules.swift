@@ -106,6 +106,12 @@ public struct TransactionRules: Sendable {
         guard transaction.kind != .setCode || !transaction.authorizations.isEmpty else { throw .noAuthorizations }
     }
 
+    /// Checks everything but the signature of a transaction whose sender is known.
+    public func check(_ transaction: Transaction, from sender: Address) throws(TransactionError) {
+        try check(transaction)
+        if block.fork >= .amsterdam { try checkIntrinsicGas(of: transaction, from: sender) }
+    }
+
     /// Others there is no way to run.
     private func isKnown(_ kind: Transaction.Kind) -> Bool {
         switch kind {

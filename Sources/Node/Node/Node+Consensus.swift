@@ -185,7 +185,7 @@ extension Node {
     }
 
     /// More transactions than this do not fit into the next block; some more, since not all may run.
-    private var candidatesMax: Int { max(3_000, Int(nextGasLimit / 20_000)) }
+    private var candidatesMax: Int { max(3_000, Int(nextGasLimit / (chain.rules.fork.transactionGasMin - 1_000))) }
 
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
         endWork(on: nil)

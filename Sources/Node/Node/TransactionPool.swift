@@ -144,7 +144,7 @@ public struct TransactionPool: Sendable {
             }
             throw .alreadyKnown
         }
-        let bytes = try check(transaction, in: conditions)
+        let bytes = try check(entry.sent, in: conditions)
         guard entry.authorities.count <= limits.authorizationsMax,
             transaction.authorizations.count <= limits.authorizationsMax
         else {
@@ -173,13 +173,14 @@ public struct TransactionPool: Sendable {
     }
 
     /// What can be said without the sender's account. Returns the bytes of the envelope.
-    private func check(_ transaction: Transaction, in conditions: PoolConditions) throws(PoolRefusal) -> Int {
+    private func check(_ sent: SentTransaction, in conditions: PoolConditions) throws(PoolRefusal) -> Int {
+        let transaction: Transaction = sent.transaction
         // What it carries is counted first: encoding all of it is the greater work.
         let (data, limit) = (transaction.data.count, limits.envelopeBytesMax)
         let bytes = data <= limit ? transaction.envelope.count : data
         guard bytes <= limit else { throw .tooLarge(limit: limit, found: bytes) }
         do throws(TransactionError) {
-            try rules.check(transaction)
+            try rules.check(transaction, from: sent.sender)
         } catch {
             throw .impossible(error)
         }

@@ -6,7 +6,7 @@ extension CallTree {
     /// Hands over the tree line by line, in the style of `cast run`.
     package func writeLines(_ write: (String) -> Void) {
         writeLines(of: root, after: "", indent: "  ", write)
-        for log in otherEvents { write("\(label(log.address)): \(text(of: log))") }
+        for log in otherEvents { write((log.isCoinTransfer ? "" : "\(label(log.address)): ") + text(of: log)) }
     }
 
     private func writeLines(of call: Call, after prefix: String, indent: String, _ write: (String) -> Void) {
@@ -54,7 +54,7 @@ extension CallTree {
     }
 
     private func text(of log: LogRecord) -> String {
-        if let event = catalog.decode(log) { return "emit \(event.text)" }
+        if let event = catalog.decode(log) { return "\(log.isCoinTransfer ? "system log" : "emit") \(event.text)" }
         return "emit topics: [\(log.topics.map(\.hex).joined(separator: ", "))], data: \(log.data.hex)"
     }
 }

@@ -54,7 +54,12 @@ package struct CallTree {
         var (emitters, callCounts) = (Set<Address>(), [Address: Int]())
         root.survey(&emitters, &callCounts)
         var assigned: [Address: [LogRecord]] = [:]
-        for log in logs where !emitters.contains(log.address) {
+        // The trace has the transfers of calls (EIP-7708), but not those that native contracts make.
+        var traced: [LogRecord: Int] = Dictionary(root.coinTransfers.map { ($0, 1) }, uniquingKeysWith: +)
+        for log in logs where log.isCoinTransfer {
+            if traced[log, default: 0] > 0 { traced[log, default: 0] -= 1 } else { otherEvents.append(log) }
+        }
+        for log in logs where !log.isCoinTransfer && !emitters.contains(log.address) {
             if callCounts[log.address] == 1 {
                 assigned[log.address, default: []].append(log)
             } else {
@@ -92,6 +97,15 @@ extension CallTree.Call {
             switch step {
             case .call(let call): call.survey(&emitters, &callCounts)
             case .event(let log): emitters.insert(log.address)
+            }
+        }
+    }
+
+    fileprivate var coinTransfers: [LogRecord] {
+        steps.flatMap { step -> [LogRecord] in
+            switch step {
+            case .call(let call): call.coinTransfers
+            case .event(let log): log.isCoinTransfer ? [log] : []
             }
         }
     }

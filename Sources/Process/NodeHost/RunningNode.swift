@@ -287,7 +287,9 @@ package struct RunningNode: Sendable {
                 service: service, saved: SavedWork(in: settings.dataDirectory), coordinator: coordinator)
         }
         configuration.listen(as: settings, under: chain.rules)
-        let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.rules.transactionGasMax)
+        let gasMax: Gas = max(
+            chain.rules.transactionGasMax, min(chain.rules.transactionGasLimitMax, chain.genesis.gasLimit))
+        let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: gasMax)
         (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
         if settings.pruneHistory != nil {

@@ -155,12 +155,7 @@ struct StoredChain: FiledChain {
             throw .notRetained("a fork has no execution witnesses: its trie holds only what has changed")
         }
         guard height > 0 else { return nil }
-        try checkRetained(at: height - 1)
-        var chain = chain.amended(by: try amendments(above: height - 1))
-        chain.eras = try read { [genesis = chain.genesis] (view) throws(StorageError) in
-            try view.eras(of: genesis.identity)
-        }
-        let spec = chain
+        let spec: ChainSpec = try spec(forExecuting: height)
         return try readFarBack { (view) throws(StorageError) -> ExecutionWitness? in
             guard let block = try view.block(at: height) else { return nil }
             let recorder = WitnessRecorder(try view.ledger(at: height - 1))
@@ -173,6 +168,33 @@ struct StoredChain: FiledChain {
             }
             return recorder.witness
         }
+    }
+
+    func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList? {
+        guard height > chain.genesis.height else { return nil }
+        let spec: ChainSpec = try spec(forExecuting: height)
+        return try readFarBack { (view) throws(StorageError) -> BlockAccessList? in
+            guard let block = try view.block(at: height) else { return nil }
+            let senders: [Address]? = try view.senders(at: height)
+            let ledger: PastState = PastState(view, after: height - 1)
+            do throws(ValidationFailure<StorageError>) {
+                return try effects(of: block, from: senders, reading: ledger, on: spec).accessList
+            } catch {
+                if case .unreadable(let failure) = error { throw failure }
+                // A sealed block whose transactions cannot run has no list.
+                return nil
+            }
+        }
+    }
+
+    /// The rules of the block at `height`. Throws if the state before it is not retained.
+    private func spec(forExecuting height: Height) throws(ChainReadError) -> ChainSpec {
+        try checkRetained(at: height - 1)
+        var spec: ChainSpec = chain.amended(by: try amendments(above: height - 1))
+        spec.eras = try read { [genesis = chain.genesis] (view) throws(StorageError) in
+            try view.eras(of: genesis.identity)
+        }
+        return spec
     }
 }
 

@@ -291,4 +291,8 @@ struct ArchivedChain: ChainReader {
         if height > 0 { try requireTrie(at: height - 1) }
         return try base.witness(ofBlockAt: height)
     }
+
+    func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList? {
+        try base.accessList(ofBlockAt: height)
+    }
 }

@@ -22,6 +22,8 @@ extension ToolProfile {
     public var derivesFeeCaps: Bool { tool == .hardhat }
     /// Whether a call with a price and no gas limit gets only the gas that its sender can pay for.
     public var limitsCallsToBalance: Bool { tool == .anvil }
+    /// Whether, from Amsterdam on, a call has only the execution gas of a transaction (EIP-8037).
+    public var capsCallExecution: Bool { tool == .anvil }
     /// Whether `eth_createAccessList` sees the block's base fee even if the request names no price.
     public var listsAccessAtBaseFee: Bool { tool == .anvil }
     /// Whether `eth_feeHistory` always has `reward`.

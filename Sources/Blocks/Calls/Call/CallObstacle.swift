@@ -41,7 +41,8 @@ extension Transaction.Content {
     ///
     /// - Parameter account: The account of `sender`.
     func obstacle(
-        from sender: Address, _ account: Account?, in block: BlockEnvironment, isValidated: Bool
+        from sender: Address, _ account: Account?, in block: BlockEnvironment, under policy: TransactionPolicy,
+        isValidated: Bool
     ) -> CallObstacle? {
         func told(_ reason: CallObstacle.Reason) -> CallObstacle { CallObstacle(sender: sender, reason: reason) }
         if isValidated, let obstacle = nonceObstacle(account?.nonce ?? 0) { return told(obstacle) }
@@ -55,6 +56,7 @@ extension Transaction.Content {
             return told(.initCodeTooLarge(bytes: data.count, limit: block.initCodeBytesMax))
         }
         let transaction: Transaction = Transaction(self, signature: .nobodys)
+        let gasLimit: Gas = min(self.gasLimit, policy.executionGasMax ?? .max)
         let intrinsicGas: Gas = transaction.intrinsicGas(at: block.fork, from: sender)
         guard gasLimit >= intrinsicGas else { return told(.intrinsicGas(required: intrinsicGas, limit: gasLimit)) }
         let floorGas: Gas = transaction.floorGas(at: block.fork, from: sender)

@@ -24,7 +24,9 @@ public struct CallRun {
     public let header: EthereumHeader
     /// What runs, but for its gas limit.
     private(set) var content: Transaction.Content
-    private let context: TransactionContext
+    private var context: TransactionContext
+    /// What a transaction could spend on execution, from Amsterdam on. A call is not bound by it.
+    private let executionGasMax: Gas?
     private let machine = Machine()
 
     /// - Parameters:
@@ -58,7 +60,16 @@ public struct CallRun {
             // Also a contract, and an account with any key, may be asked what it would do.
             precompileMoves: moves, exemptions: [.senderNotEOA, .senderKey, .senderShard])
         context.supposedFeePayer = request.feePayer
+        executionGasMax = context.policy.executionGasMax
+        context.policy.executionGasMax = nil
         self.context = context
+    }
+
+    /// The same call with the execution gas of a transaction: the rest of its limit pays only for new state (EIP-8037).
+    package var asTransaction: CallRun {
+        var run: CallRun = self
+        run.context.policy.executionGasMax = executionGasMax
+        return run
     }
 
     /// The same call with another access list.
@@ -67,6 +78,7 @@ public struct CallRun {
         content.accessList = accessList
         (request, state, header, self.content) = (other.request, other.state, other.header, content)
         context = other.context
+        executionGasMax = other.executionGasMax
     }
 
     /// Adds the fee for `gas` to the sender's balance, as Kaia does for calls. Buying the gas takes it away again, so
@@ -101,7 +113,8 @@ public struct CallRun {
     public func obstacle(gas: Gas) throws(CallError) -> CallObstacle? {
         var content = content
         content.gasLimit = gas
-        return content.obstacle(from: request.from, try sender(), in: context.block, isValidated: false)
+        return content.obstacle(
+            from: request.from, try sender(), in: context.block, under: context.policy, isValidated: false)
     }
 
     private func sender() throws(CallError) -> Account? {

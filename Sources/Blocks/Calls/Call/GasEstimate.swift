@@ -16,7 +16,9 @@ public struct GasEstimate {
     let isExact: Bool
 
     public init(_ run: CallRun, gasMax: Gas, isExact: Bool = false) {
-        (self.run, self.gasMax, self.isExact) = (run, gasMax, isExact)
+        self.run = run.asTransaction
+        self.gasMax = gasMax
+        self.isExact = isExact
     }
 
     /// What a call that moves value gives its callee (Yellow Paper, G_callstipend).
@@ -27,7 +29,10 @@ public struct GasEstimate {
     /// - Throws: `.failed` where it fails with any gas limit.
     public func find() throws(CallError) -> Gas {
         var highest = try ceiling()
-        if highest >= GasSchedule.transaction, try run.isPlainTransfer(),
+        let isTransfer: Bool = try run.isPlainTransfer()
+        // From Amsterdam on, the price of a transfer depends on its recipient and its value (EIP-2780).
+        let isExact: Bool = self.isExact || isTransfer && run.fork >= .amsterdam
+        if isTransfer, run.fork < .amsterdam, highest >= GasSchedule.transaction,
             try attempt(GasSchedule.transaction)?.outcome.succeeded == true
         {
             return GasSchedule.transaction
@@ -62,7 +67,7 @@ public struct GasEstimate {
     /// The most gas to try: what the caller names, what fits a block and a transaction, what the sender can pay.
     private func ceiling() throws(CallError) -> Gas {
         let named = run.request.gas ?? 0
-        let isNamed: Bool = named >= (isExact ? 1 : GasSchedule.transaction)
+        let isNamed: Bool = named >= (isExact ? 1 : run.fork.transactionGasMin)
         guard let affordable = try run.affordableGas() else { throw .valueAboveBalance }
         return min(isNamed ? named : run.header.gasLimit, gasMax, affordable)
     }

@@ -10,6 +10,8 @@ public struct BuiltBlock: Sendable {
     /// Wei, in tips.
     public let value: UInt256
     public let requests: [Bytes]
+    /// Nil before Amsterdam.
+    public let accessList: BlockAccessList?
 }
 
 /// Why a transaction cannot be in a block that is built.
@@ -30,6 +32,9 @@ public struct BlockBuilding {
     private var transactions: [Transaction] = []
     private var receipts: [Receipt] = []
     private var value: UInt256 = 0
+    private var gas: BlockGas = BlockGas()
+    /// Nil before Amsterdam.
+    private var accesses: AccessRecorder?
 
     /// - Parameter header: As far as it is known before the block runs.
     public init(_ header: EthereumHeader, on state: CallState, under rules: EthereumRules) {
@@ -45,25 +50,33 @@ public struct BlockBuilding {
         let block = BlockEnvironment(header, under: rules)
         var journal = Journal(state, fork: block.fork)
         let (parentHash, beaconRoot) = (header.parentHash, header.parentBeaconBlockRoot ?? .zero)
+        if block.fork >= .amsterdam { accesses = AccessRecorder() }
+        var opening: [TransactionEffects] = []
         try reading { () throws(CallState.Failure) in
-            try journal.open(block, parentHash: parentHash, beaconRoot: beaconRoot, on: machine)
+            try journal.open(block, parentHash: parentHash, beaconRoot: beaconRoot, on: machine) { opening.append($0) }
         }
+        accesses?.note(opening, at: 0, in: journal)
         if let envelopes {
             try run(all: envelopes, in: block, on: &journal)
         } else {
             try run(best: waiting, in: block, on: &journal)
         }
         let requests: [Bytes]
+        var closing: [TransactionEffects] = []
         do throws(EthereumFailure<CallState.Failure>) {
             let body = EthereumBlock(header: header, transactions: [], withdrawals: withdrawals ?? [])
             requests = try journal.finish(
-                body, in: block, after: receipts, under: rules, on: machine)
+                body, in: block, after: receipts, under: rules, on: machine, recording: { closing.append($0) })
         } catch {
             switch error {
             case .invalid(let fault): throw .invalid(expected: fault.expected, found: fault.found)
             case .unreadable(let failure): throw CallError(failure)
             }
         }
+        accesses?.note(closing, at: transactions.count + 1, in: journal)
+        let accessList: BlockAccessList? = accesses?.list
+        header.blockAccessListHash = accessList?.ethereumHash
+        header.gasUsed = gas.used
         state.suppose(journal.changes())
         header.stateRoot = try reading { () throws(CallState.Failure) in try state.stateRoot() }
         header.transactionsRoot = Block.transactionsRoot(of: transactions)
@@ -73,7 +86,7 @@ public struct BlockBuilding {
         if header.requestsHash != nil { header.requestsHash = executionRequestsHash(of: requests) }
         return BuiltBlock(
             block: EthereumBlock(header: header, transactions: transactions, withdrawals: withdrawals ?? []),
-            value: value, requests: requests)
+            value: value, requests: requests, accessList: accessList)
     }
 
     /// All or none.
@@ -115,7 +128,8 @@ public struct BlockBuilding {
         guard transaction.kind != .blob else { return .blobs }
         let blobGasLimit = rules.phase(of: header).blobs.max * GasSchedule.blob
         let context = TransactionContext(
-            in: block, policy: .ethereum(block.fork), gasLeft: header.gasLimit - header.gasUsed,
+            in: block, policy: .ethereum(block.fork), gasLeft: gas.executionLeft(of: header.gasLimit),
+            stateGasLeft: gas.stateLeft(of: header.gasLimit),
             blobGasLeft: blobGasLimit - (header.blobGasUsed ?? 0), index: transactions.count)
         let outcome: TransactionOutcome
         do throws(ValidationFailure<CallState.Failure>) {
@@ -126,13 +140,14 @@ public struct BlockBuilding {
             case .unreadable(let failure): throw CallError(failure)
             }
         }
-        header.gasUsed += outcome.gasUsed
+        gas.add(outcome)
+        accesses?.note([outcome.effects], at: transactions.count + 1, in: journal)
         header.blobGasUsed = (header.blobGasUsed ?? 0) + outcome.blobGasUsed
         value = value &+ transaction.tip(baseFee: header.baseFee) &* UInt256(outcome.gasUsed)
         transactions.append(transaction)
         receipts.append(
             Receipt(
-                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: header.gasUsed,
+                kind: transaction.kind, succeeded: outcome.succeeded, cumulativeGasUsed: gas.paid,
                 logs: outcome.effects.logs.map { Log($0) }))
         return nil
     }

@@ -66,7 +66,8 @@ public struct BundleRun {
         if content.maxFeePerGas < header.baseFee { context.block.baseFeePerGas = 0 }
         if content.kind == .blob, content.maxFeePerBlobGas.isZero { context.block.blobBaseFee = 0 }
         (context.exemptions, context.supposedFeePayer) = ([.senderNotEOA, .senderKey, .senderShard], call.feePayer)
-        try check(content, from: call.from, in: context.block, isValidated: false)
+        context.policy.executionGasMax = nil
+        try check(content, from: call.from, in: context, isValidated: false)
         return try execute(Transaction(content, signature: .nobodys), from: call.from, in: context)
     }
 
@@ -74,9 +75,10 @@ public struct BundleRun {
     public func run(_ transaction: Transaction, from sender: Address) throws(CallError) -> BundleStep {
         var context: TransactionContext = context()
         context.gasLeft = min(header.gasLimit, gasMax)
+        context.stateGasLeft = context.gasLeft
         // Execution checks the balances of a sender and its fee payer.
         if transaction.feePayer == nil || transaction.maxFeePerGas < header.baseFee {
-            try check(transaction.content, from: sender, in: context.block, isValidated: true)
+            try check(transaction.content, from: sender, in: context, isValidated: true)
         }
         return try execute(transaction, from: sender, in: context)
     }
@@ -94,11 +96,11 @@ public struct BundleRun {
     }
 
     private func check(
-        _ content: Transaction.Content, from sender: Address, in block: BlockEnvironment, isValidated: Bool
+        _ content: Transaction.Content, from sender: Address, in context: TransactionContext, isValidated: Bool
     ) throws(CallError) {
-        if let obstacle = content.obstacle(from: sender, try account(sender), in: block, isValidated: isValidated) {
-            throw .obstacle(obstacle, gas: content.gasLimit)
-        }
+        let obstacle: CallObstacle? = content.obstacle(
+            from: sender, try account(sender), in: context.block, under: context.policy, isValidated: isValidated)
+        if let obstacle { throw .obstacle(obstacle, gas: content.gasLimit) }
     }
 
     private func execute(

@@ -28,6 +28,7 @@ public struct PendingBlock: Sendable {
         var header = header
         header.gasUsed = effects.gasUsed
         if header.blobGasUsed != nil { header.blobGasUsed = effects.blobGasUsed }
+        if header.slotNumber != nil { header.blockAccessListHash = effects.accessList.ethereumHash }
         header.transactionsRoot = Block.transactionsRoot(of: transactions)
         header.receiptsRoot = Receipt.root(of: effects.receipts)
         header.logsBloom = Receipt.bloom(of: effects.receipts)
@@ -109,7 +110,7 @@ public struct PendingBlockDraft: ~Copyable {
             try execution.open(parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero)
         }
         for candidate in candidates {
-            guard execution.gasLeft >= GasSchedule.transaction, !end.isOver else { break }
+            guard !execution.isFull, !end.isOver else { break }
             try appendIfPossible(candidate)
         }
         if case .own(let chain) = profile.rules {
@@ -156,6 +157,8 @@ extension ChainProfile {
         header.prevRandao = prevRandao(parentHash: parent.hash, number: header.number)
         header.extraData = Bytes(repeating: 0, count: 32)
         header.gasUsed = 0
+        header.slotNumber = slotNumber(of: header, after: parent.header)
+        header.blockAccessListHash = nil
         if blobGasMax(at: header.timestamp) > 0 {
             (header.blobGasUsed, header.excessBlobGas) = (0, excessBlobGas(after: parent.header, at: header.timestamp))
         }

@@ -64,6 +64,7 @@ extension EthereumHeader {
         beneficiary = previous.beneficiary
         difficulty = previous.difficulty
         self = request.overrides.applied(to: self)
+        slotNumber = profile.slotNumber(of: self, after: previous)
         if case .own = profile.rules, conventions == .geth { return }
         let fork: Fork = profile.fork(of: self)
         if fork < .prague { requestsHash = nil }

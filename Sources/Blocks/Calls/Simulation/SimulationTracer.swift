@@ -24,9 +24,8 @@ struct SimulationTracer: Tracer {
     mutating func begin(_ call: TracedCall) {
         lastOpcode.begin(call)
         marks.append(gaps.count)
-        if countsTransfers, !call.value.isZero, call.kind != .callCode, call.kind != .delegateCall {
-            gaps.append(revertedLogs)
-        }
+        let movesValue: Bool = !call.value.isZero && call.kind != .callCode && call.kind != .delegateCall
+        if call.logsTransfer || countsTransfers && movesValue { gaps.append(revertedLogs) }
     }
 
     mutating func step(_ step: borrowing TracedStep) {

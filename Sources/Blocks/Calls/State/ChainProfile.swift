@@ -84,6 +84,12 @@ public struct ChainProfile: Sendable {
         }
     }
 
+    /// The slot of a block that is made up to follow `parent`. Nil before Amsterdam (EIP-7843).
+    func slotNumber(of header: EthereumHeader, after parent: EthereumHeader) -> UInt64? {
+        if case .own(let chain) = rules { return chain.rules.slotNumber }
+        return fork(of: header) < .amsterdam ? nil : parent.slotNumber.map { $0 &+ 1 } ?? 0
+    }
+
     /// The base fee of the block after `parent`, in the smallest unit per gas (EIP-1559).
     public func baseFee(after parent: EthereumHeader) -> UInt256 {
         switch rules {
@@ -159,12 +165,16 @@ public struct ChainProfile: Sendable {
     }
 
     /// Checks what needs no state of a transaction for the block after `head`.
-    public func check(_ transaction: Transaction, after head: EthereumHeader) throws(TransactionError) {
+    ///
+    /// - Parameter sender: Nil leaves out the part of Amsterdam's intrinsic gas that depends on it.
+    public func check(
+        _ transaction: Transaction, from sender: Address? = nil, after head: EthereumHeader
+    ) throws(TransactionError) {
         let rules =
             switch rules {
             case .own(let chain): TransactionRules(chain.rules)
             case .ethereum(let rules): TransactionRules(rules, at: head.timestamp)
             }
-        try rules.check(transaction)
+        if let sender { try rules.check(transaction, from: sender) } else { try rules.check(transaction) }
     }
 }

@@ -16,7 +16,8 @@ extension TracedMessage {
         let block: BlockEnvironment = profile.environment(of: header)
         // With a fee payer, the sender's balance need not cover the fee. The execution checks both parties.
         if transaction.feePayer == nil,
-            let obstacle = transaction.content.obstacle(from: sender, account, in: block, isValidated: true)
+            let obstacle = transaction.content.obstacle(
+                from: sender, account, in: block, under: profile.policy(of: header), isValidated: true)
         {
             throw .obstacle(obstacle, gas: transaction.gasLimit)
         }

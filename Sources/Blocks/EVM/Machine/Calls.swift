@@ -101,8 +101,11 @@ extension CallStack {
             refusal(of: creation.value, by: frame.account, &overlay) ?? (creator.nonce == .max ? .nonceOverflow : nil)
         if let halt {
             let initCode = Input.memory(start: frame.memoryBase + creation.start, count: creation.count)
-            showRefused(
-                halt, kind, frame, target.address, creation.value, initCode, granted, frame.gas - granted, &tracer)
+            // From Amsterdam on, the opcode itself refuses the creation, so traces show no call.
+            if fork < .amsterdam {
+                showRefused(
+                    halt, kind, frame, target.address, creation.value, initCode, granted, frame.gas - granted, &tracer)
+            }
             push(0)
             return .proceed
         }
@@ -146,7 +149,8 @@ extension CallStack {
         tracer.begin(
             TracedCall(
                 kind: .selfDestruct, depth: frames.count, caller: frame.address, target: heir, value: balance,
-                input: [], gas: 0, callerGas: Gas(frames[level].gas)))
+                input: [], gas: 0, callerGas: Gas(frames[level].gas), callerStateGas: stateGas,
+                logsTransfer: fork >= .amsterdam && !balance.isZero && heir != frame.address))
         tracer.end(TracedResult(depth: frames.count, status: .success, gasUsed: 0, output: []))
         returnData.removeAll()
         return close(.success, &overlay, &tracer)
@@ -246,7 +250,7 @@ extension CallStack {
             TracedCall(
                 kind: kind, depth: frames.count, caller: frame.address, target: target,
                 value: kind == .delegateCall ? frame.value : value, input: unsafe Bytes(bytes(of: input)),
-                gas: Gas(gas), callerGas: Gas(callerGas)))
+                gas: Gas(gas), callerGas: Gas(callerGas), callerStateGas: stateGas))
         tracer.end(TracedResult(depth: frames.count, status: .halted(halt), gasUsed: 0, output: []))
     }
 }

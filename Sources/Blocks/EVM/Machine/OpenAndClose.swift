@@ -236,11 +236,14 @@ extension CallStack {
             unsafe isCreation
             ? Bytes(UnsafeBufferPointer(start: callee.code.bytes, count: callee.code.count))
             : Bytes(bytes(of: callee.input))
-        tracer.begin(
-            TracedCall(
-                kind: callee.kind, depth: frames.count, caller: callee.caller, target: target, value: callee.value,
-                input: input, gas: Gas(callee.gas),
-                callerGas: frames.isEmpty ? 0 : Gas(frames[frames.count - 1].gas)))
+        var call: TracedCall = TracedCall(
+            kind: callee.kind, depth: frames.count, caller: callee.caller, target: target, value: callee.value,
+            input: input, gas: Gas(callee.gas), callerGas: frames.isEmpty ? 0 : Gas(frames[frames.count - 1].gas))
+        if fork >= .amsterdam {
+            if !frames.isEmpty { call.callerStateGas = callersStateGas[callersStateGas.count - 1].stateGas }
+            call.logsTransfer = callee.movesValue && !callee.value.isZero && callee.caller != callee.address
+        }
+        tracer.begin(call)
     }
 
     private func showEnd<Observer: Tracer>(_ status: Outcome.Status, _ used: Int64, _ tracer: inout Observer) {

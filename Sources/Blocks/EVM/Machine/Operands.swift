@@ -122,7 +122,7 @@ extension CallStack {
         guard r.codeCount > 0 else { return }
         let step = unsafe TracedStep(
             opcode: opcode, position: r.position + 1, gas: Gas(max(r.gas, 0)), depth: depth, address: frame.address,
-            refund: overlay.refund, stack: r.stackWords, memory: r.memory(0, r.memoryCount),
+            refund: overlay.refund, stateGas: stateGas, stack: r.stackWords, memory: r.memory(0, r.memoryCount),
             returned: UnsafeRawBufferPointer(start: returnData.base, count: returnData.count),
             code: UnsafeRawBufferPointer(start: r.code, count: r.codeCount))
         tracer.step(step)

@@ -16,6 +16,11 @@ package struct StateGas: Hashable, Sendable, BitwiseCopyable {
         reservoirAtStart = reservoir
     }
 
+    /// What has been charged since `earlier`, less what has been refunded.
+    func charged(since earlier: StateGas) -> Int64 {
+        Int64(truncatingIfNeeded: (earlier.reservoir &- reservoir) &+ (spilled &- earlier.spilled))
+    }
+
     /// Pays `amount`. Returns false, and changes nothing, if the reservoir and `gas` together are too little.
     package mutating func charge(_ amount: Gas, orFrom gas: inout Int64) -> Bool {
         let covered: Gas = min(amount, reservoir)

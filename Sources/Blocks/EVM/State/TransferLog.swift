@@ -23,6 +23,21 @@ extension Overlay {
     }
 }
 
+extension TracedCall {
+    /// The log of its value in the receipt. Nil if there is none.
+    var transferLog: LogRecord? {
+        guard logsTransfer else { return nil }
+        let topics = TransferLog.topics(from: caller, to: target)
+        return LogRecord(
+            address: TransferLog.systemAddress, topics: [topics.0, topics.1, topics.2], data: value.bigEndianBytes)
+    }
+}
+
+extension LogRecord {
+    /// Whether the chain itself has logged a transfer of its coin, which is no event of a contract (EIP-7708).
+    public var isCoinTransfer: Bool { address == TransferLog.systemAddress }
+}
+
 private enum TransferLog {
     /// keccak of Transfer(address,address,uint256) (ERC-20).
     static let topic = Hash32(

@@ -85,6 +85,8 @@ public struct CallTracer: Tracer, Sendable {
 
     public mutating func begin(_ call: TracedCall) {
         settleLog()
+        // The log of a transfer belongs to the callee, but SELFDESTRUCT runs no code there.
+        if call.kind == .selfDestruct { keepTransferLog(of: call) }
         guard skipped == 0, !(options.onlyOutermost && !open.isEmpty) else {
             skipped += 1
             return
@@ -103,6 +105,13 @@ public struct CallTracer: Tracer, Sendable {
                     kind: call.kind, from: parent ?? call.caller, to: call.target, value: call.value, gas: call.gas,
                     input: call.input),
                 address: runsInParent ? parent ?? call.target : call.target))
+        if call.kind != .selfDestruct { keepTransferLog(of: call) }
+    }
+
+    private mutating func keepTransferLog(of call: TracedCall) {
+        guard options.logs, skipped == 0, let last = open.indices.last else { return }
+        open[last].pendingLog = call.transferLog
+        settleLog()
     }
 
     public mutating func step(_ step: borrowing TracedStep) {

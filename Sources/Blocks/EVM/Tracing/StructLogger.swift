@@ -49,6 +49,9 @@ public struct StructLogger: Tracer, Sendable {
         public let gas: Gas
         /// What it cost with all that it handed to a call. Of one that failed only the part that never varies is known.
         public internal(set) var gasCost: Gas
+        /// What it paid for new state, or got back if negative (EIP-8037). `gasCost` includes the part that the
+        /// reservoir did not cover.
+        public internal(set) var stateGasCost: Int64 = 0
         /// 0 for the outermost call.
         public let depth: Int
         /// From the bottom to the top.
@@ -65,8 +68,11 @@ public struct StructLogger: Tracer, Sendable {
         /// Why the opcode could not begin: for want of gas or stack, or of the right to write. Those that failed while
         /// they ran, as INVALID does, show nothing here, as with other clients.
         public internal(set) var error: Halt?
-        let fork: Fork
+        public let fork: Fork
+        let stateGas: StateGas
 
+        /// The gas that only new state may use. Nil before Amsterdam.
+        public var reservoir: Gas? { fork < .amsterdam ? nil : stateGas.reservoir }
         public var mnemonic: String { Opcode.mnemonic(opcode, at: fork) ?? Opcode.undefined(opcode) }
         public var haltPoint: HaltPoint { HaltPoint(opcode: opcode, stackCount: stackCount, gas: gas) }
     }
@@ -106,6 +112,8 @@ public struct StructLogger: Tracer, Sendable {
         var access: (contract: Address, slot: UInt256, stored: UInt256?)?
         /// It is the RETURN of a creation, has the gas to run, and costs this.
         var depositCost: Gas?
+        /// It is a REVERT that costs this. The state gas that it gives back does not lower its cost.
+        var revertCost: Gas?
     }
 
     /// - Parameter fork: Whose prices the opcodes that failed are shown with.
@@ -127,7 +135,8 @@ public struct StructLogger: Tracer, Sendable {
     }
 
     public mutating func begin(_ call: TracedCall) {
-        if let entry = pending {
+        if var entry = pending {
+            entry.stateGasCost = call.callerStateGas.charged(since: entry.stateGas)
             // A call's price contains all it was given, a creation's nothing of it: so other clients show them.
             let spent = Int64(entry.gas) - Int64(call.callerGas) - (call.isCreation ? Int64(call.gas) : 0)
             settle(entry, cost: Gas(max(0, spent)))
@@ -137,7 +146,7 @@ public struct StructLogger: Tracer, Sendable {
 
     public mutating func step(_ step: borrowing TracedStep) {
         guard let call = open.last else { return }
-        settlePending(gas: step.gas, top: step.stackWord(0))
+        settlePending(gas: step.gas, step.stateGas, top: step.stackWord(0))
         guard !isTruncated, options.entriesWanted == 0 || entryCount < options.entriesWanted else { return }
         let size =
             (options.stack ? 32 * step.stackCount : 0) + (options.memory ? step.memoryCount : 0)
@@ -149,13 +158,14 @@ public struct StructLogger: Tracer, Sendable {
         let point = HaltPoint(step, isCreation: call.isCreation)
         effect = Effect(
             access: options.storage ? Self.access(step) : nil,
-            depositCost: point.isDeposit ? step.rangeCost(0, 1) : nil)
+            depositCost: point.isDeposit ? step.rangeCost(0, 1) : nil,
+            revertCost: step.opcode == Instruction.revert.rawValue ? step.rangeCost(0, 1) : nil)
         entryCount += 1
         pending = Entry(
             position: step.position, opcode: step.opcode, gas: step.gas, gasCost: 0, depth: step.depth,
             stack: options.stack ? step.stackWords : nil, memory: options.memory ? step.memory : nil,
             storage: nil, returnData: options.returnData ? step.returnData : nil, refund: step.refund,
-            stackCount: step.stackCount, error: nil, fork: fork)
+            stackCount: step.stackCount, error: nil, fork: fork, stateGas: step.stateGas)
     }
 
     private mutating func take(_ size: Int) -> Bool {
@@ -189,8 +199,9 @@ public struct StructLogger: Tracer, Sendable {
 
     /// The opcode before the one that is about to run in the same call succeeded: now its cost is known, and what it
     /// loaded.
-    private mutating func settlePending(gas: Gas, top: UInt256?) {
+    private mutating func settlePending(gas: Gas, _ stateGas: StateGas, top: UInt256?) {
         guard var entry = pending else { return }
+        entry.stateGasCost = stateGas.charged(since: entry.stateGas)
         if let access = effect.access, let word = access.stored ?? top {
             entry.storage = shown(Slot(slot: access.slot, word: word), of: access.contract)
         }
@@ -237,7 +248,7 @@ public struct StructLogger: Tracer, Sendable {
             return settle(entry, cost: unsafe Gas(OpcodeRules.of(fork).rules[Int(entry.opcode)].gas))
         }
         // The gas that a creation has used includes the price of its code, which is no part of RETURN.
-        if let cost = effect.depositCost { return settle(entry, cost: cost) }
+        if let cost = effect.depositCost ?? effect.revertCost { return settle(entry, cost: cost) }
         // What was left right before it, less what is left now.
         let left = call.gas - result.gasUsed
         settle(entry, cost: entry.gas - min(left, entry.gas))

@@ -33,6 +33,10 @@ public struct TracedCall: Hashable, Sendable {
     public var gas: Gas
     /// What is left with the caller meanwhile; 0 with the outermost.
     public var callerGas: Gas
+    /// The caller's state gas, after it has paid for the call.
+    var callerStateGas: StateGas = StateGas()
+    /// Whether the receipt gets a log of the value, unless the call fails (EIP-7708).
+    package var logsTransfer: Bool = false
 
     var isCreation: Bool { kind == .create || kind == .create2 }
 }
@@ -57,13 +61,14 @@ public struct TracedStep: ~Copyable {
     /// Whose storage is in use.
     public let address: Address
     public let refund: Int64
+    let stateGas: StateGas
     private let stack: UnsafeBufferPointer<UInt256>
     private let memoryBytes: UnsafeRawBufferPointer
     private let returned: UnsafeRawBufferPointer
     private let codeBytes: UnsafeRawBufferPointer
 
     init(
-        opcode: UInt8, position: Int, gas: Gas, depth: Int, address: Address, refund: Int64,
+        opcode: UInt8, position: Int, gas: Gas, depth: Int, address: Address, refund: Int64, stateGas: StateGas,
         stack: UnsafeBufferPointer<UInt256>, memory: UnsafeRawBufferPointer, returned: UnsafeRawBufferPointer,
         code: UnsafeRawBufferPointer
     ) {
@@ -73,6 +78,7 @@ public struct TracedStep: ~Copyable {
         self.depth = depth
         self.address = address
         self.refund = refund
+        self.stateGas = stateGas
         unsafe self.stack = stack
         unsafe memoryBytes = memory
         unsafe self.returned = returned
@@ -83,7 +89,7 @@ public struct TracedStep: ~Copyable {
     func lower(by levels: Int) -> TracedStep {
         unsafe TracedStep(
             opcode: opcode, position: position, gas: gas, depth: depth + levels, address: address, refund: refund,
-            stack: stack, memory: memoryBytes, returned: returned, code: codeBytes)
+            stateGas: stateGas, stack: stack, memory: memoryBytes, returned: returned, code: codeBytes)
     }
 
     /// A copy of the code that is running.

@@ -13,19 +13,7 @@ private let codeKeyPrefix: UInt8 = 0x63
 
 /// anvil's methods that look up code and block access lists, and the two that it accepts without any effect.
 func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
-    let forms: [(method: EthMethod, kind: Parameter.Kind)] = [
-        (.eth_getBlockAccessList, .blockOrHash), (.eth_getBlockAccessListRaw, .blockOrHash),
-        (.eth_getBlockAccessListByBlockHash, .hash), (.eth_getBlockAccessListByBlockNumber, .block),
-    ]
-    let accessLists: [RPCMethod] = forms.map { form in
-        RPCMethod(
-            form.method, "Returns the access list (EIP-7928) of a block of a fork's origin, and null for other blocks.",
-            [.required("block", form.kind)], result: "the origin's result, or null",
-            .reading { arguments, writer throws(RPCError) in
-                writer.mayGrow(context.largeAnswers, "ask the origin")
-                writer.value(try context.originAccessList(form.method.rawValue, of: arguments.blockOrHash(0)))
-            })
-    }
+    let accessLists: [RPCMethod] = accessListMethods(context)
     let code: [RPCMethod] = [
         RPCMethod(
             DebugMethod.debug_codeByHash, "Returns the code with this hash. The block is ignored.",
@@ -51,20 +39,6 @@ func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
-    /// The chain's own blocks follow hardforks before Amsterdam, for which the result is null.
-    fileprivate func originAccessList(_ method: String, of reference: BlockReference) throws(RPCError) -> JSONValue {
-        if let block = try EarlierBlock(reference, in: self, includingLast: true) {
-            return origin == nil ? .null : try block.result(of: method, [block.selector])
-        }
-        guard case .hash(let hash) = reference else {
-            _ = try stateHeight(reference)
-            return .null
-        }
-        guard origin != nil, try height(of: reference) == nil else { return .null }
-        return try origin?.result(of: RawRequest(method, .string(hash.hex)), about: .blockHash(hash))
-            ?? .null
-    }
-
     fileprivate func code(withHash hash: Hash32) throws(RPCError) -> JSONValue {
         if let code = try reading({ () throws(ChainReadError) in try chain.knownCode(hash) }) {
             return .string(code.hex)

@@ -160,13 +160,19 @@ extension JSONWriter {
         }
     }
 
-    /// What the protocol itself calls (EIP-4788, EIP-7251, EIP-6110, EIP-2935, EIP-7002).
+    /// What the protocol itself calls (EIP-4788, EIP-7251, EIP-6110, EIP-2935, EIP-7002, EIP-8282).
     private mutating func systemContracts(_ report: ForkReport) {
         object { writer in
             guard report.fork >= .cancun else { return }
             writer.name("BEACON_ROOTS_ADDRESS")
             writer.hex(SystemAddress.beaconRoots)
             guard report.fork >= .prague else { return }
+            if report.fork >= .amsterdam, report.depositContract != nil {
+                writer.name("BUILDER_DEPOSIT_CONTRACT_ADDRESS")
+                writer.hex(SystemCalls.builderDeposits)
+                writer.name("BUILDER_EXIT_CONTRACT_ADDRESS")
+                writer.hex(SystemCalls.builderExits)
+            }
             if report.depositContract != nil {
                 writer.name("CONSOLIDATION_REQUEST_PREDEPLOY_ADDRESS")
                 writer.hex(SystemCalls.consolidations)

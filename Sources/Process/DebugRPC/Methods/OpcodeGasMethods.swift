@@ -7,6 +7,7 @@ import JSON
 import NodeAPI
 import Primitives
 import RPCServer
+import Validation
 
 /// The trace_ methods of reth and anvil that add up gas by opcode.
 func opcodeGasMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -50,7 +51,8 @@ extension TraceStage {
         guard let totals = group.opcodeGas?.totals else { throw .internalError("the opcodes were not counted") }
         let rows: [JSONValue] = totals.sorted { $0.key < $1.key }.map { opcode, total in
             [
-                "opcode": .string(Opcode.traceName(opcode)), "count": .integer(total.count),
+                "opcode": .string(Opcode.traceName(opcode, at: message.context.block.fork)),
+                "count": .integer(total.count),
                 "gasUsed": .integer(Int(clamping: total.gasUsed)),
             ]
         }

@@ -48,13 +48,15 @@ package func testingMethods(_ context: RPCContext, under rules: EthereumRules) -
     ]
 }
 
-/// What the beacon chain decides of a block (engine API, PayloadAttributesV3).
+/// What the beacon chain decides of a block (engine API, PayloadAttributesV3 and V4).
 private struct PayloadAttributes {
     let timestamp: UInt64
     let prevRandao: Hash32
     let feeRecipient: Address
     let withdrawals: [Withdrawal]?
     let beaconRoot: Hash32?
+    let slotNumber: UInt64?
+    let targetGasLimit: Gas?
 
     init(_ argument: JSONValue) throws(JSONMismatch) {
         let object: JSONReader = try .init(argument)
@@ -63,6 +65,8 @@ private struct PayloadAttributes {
         feeRecipient = try object.required("suggestedFeeRecipient", .addressArgument)
         withdrawals = try object.items("withdrawals", withdrawalArgument)
         beaconRoot = try object.optional("parentBeaconBlockRoot", .hashArgument)
+        slotNumber = try object.optional("slotNumber", .quantityArgument)
+        targetGasLimit = try object.optional("targetGasLimit", .quantityArgument)
     }
 }
 
@@ -90,10 +94,13 @@ extension RPCContext {
         guard phase.activation <= attributes.timestamp, phase.fork >= .cancun else {
             throw .server("building blocks requires the Cancun fork or later")
         }
-        guard phase.fork < .amsterdam else { throw .server("building Amsterdam blocks is not supported") }
+        guard phase.fork < .amsterdam || attributes.slotNumber != nil else {
+            throw .invalidArgument(1, "an Amsterdam block requires slotNumber")
+        }
+        let aim: Gas = max(attributes.targetGasLimit ?? gasLimitAim, EthereumRules.gasLimitMin)
         var header = EthereumHeader(
             parentHash: parent.hash, stateRoot: .zero, number: parent.header.number + 1,
-            gasLimit: limit < gasLimitAim ? min(gasLimitAim, limit + step) : max(gasLimitAim, limit - step),
+            gasLimit: limit < aim ? min(aim, limit + step) : max(aim, limit - step),
             timestamp: attributes.timestamp, baseFeePerGas: profile.baseFee(after: parent.header),
             excessBlobGas: excessBlobGas(after: parent.header, under: phase),
             parentBeaconBlockRoot: attributes.beaconRoot ?? .zero,
@@ -101,6 +108,7 @@ extension RPCContext {
         header.beneficiary = attributes.feeRecipient
         header.prevRandao = attributes.prevRandao
         header.extraData = extraData
+        if phase.fork >= .amsterdam { header.slotNumber = attributes.slotNumber }
         return header
     }
 }

@@ -6,11 +6,11 @@ import JSON
 import Primitives
 
 extension JSONWriter {
-    /// A built block as the engine API gives it (ExecutionPayloadV3), with what it is worth.
+    /// A built block as the engine API gives it (ExecutionPayloadV3, or V4 from Amsterdam on), with what it is worth.
     mutating func payload(_ built: BuiltBlock) {
         object { writer in
             writer.name("executionPayload")
-            writer.executionPayload(built.block)
+            writer.executionPayload(built.block, built.accessList)
             writer.name("blockValue")
             writer.quantity(built.value)
             writer.name("blobsBundle")
@@ -28,7 +28,7 @@ extension JSONWriter {
         }
     }
 
-    private mutating func executionPayload(_ block: EthereumBlock) {
+    private mutating func executionPayload(_ block: EthereumBlock, _ accessList: BlockAccessList?) {
         let header = block.header
         beginObject()
         for (name, hash) in [
@@ -59,6 +59,12 @@ extension JSONWriter {
         for transaction in block.transactions { hex(transaction.envelope) }
         endArray()
         withdrawals(block.withdrawals ?? [])
+        if let accessList, let slotNumber = header.slotNumber {
+            name("blockAccessList")
+            hex(accessList.ethereumRLP)
+            name("slotNumber")
+            quantity(slotNumber)
+        }
         endObject()
     }
 }

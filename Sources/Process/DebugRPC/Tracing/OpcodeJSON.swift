@@ -77,11 +77,19 @@ extension JSONWriter {
         name("pc")
         number(entry.position)
         name("op")
-        string(Opcode.traceName(entry.opcode))
+        string(Opcode.traceName(entry.opcode, at: entry.fork))
         name("gas")
         number(Int(clamping: entry.gas))
         name("gasCost")
         number(Int(clamping: entry.gasCost))
+        if entry.stateGasCost != 0 {
+            name("stateGasCost")
+            number(Int(entry.stateGasCost))
+        }
+        if let reservoir = entry.reservoir {
+            name("stateGasReservoir")
+            number(Int(clamping: reservoir))
+        }
         name("depth")
         number(entry.depth + 1)
     }
@@ -125,7 +133,7 @@ extension JSONWriter {
 
 extension Opcode {
     /// geth keeps the name that 0x44 had before the merge.
-    static func traceName(_ opcode: UInt8) -> String {
-        opcode == 0x44 ? "DIFFICULTY" : mnemonic(opcode) ?? undefined(opcode)
+    static func traceName(_ opcode: UInt8, at fork: Fork) -> String {
+        opcode == 0x44 ? "DIFFICULTY" : mnemonic(opcode, at: fork) ?? undefined(opcode)
     }
 }

@@ -6,6 +6,7 @@ import JSON
 import Primitives
 import RPCServer
 import ToolProfiles
+import Validation
 
 /// What a caller of trace_call or trace_replay* asks for.
 struct ReplayTypes {
@@ -58,7 +59,8 @@ extension TraceStage {
             writer.value([])
         }
         writer.name("vmTrace")
-        if let vm = group.vm { try writer.vmTrace(vm.frames) } else { writer.null() }
+        let fork: Fork = message.context.block.fork
+        if let vm = group.vm { try writer.vmTrace(vm.frames, under: fork) } else { writer.null() }
         if message.blockHash != nil {
             writer.name("transactionHash")
             writer.hex(message.transaction.hash)

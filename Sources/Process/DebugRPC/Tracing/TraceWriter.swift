@@ -117,6 +117,7 @@ extension TraceStage {
         writer.endArray()
         writer.name("gas")
         writer.number(Int(clamping: traced.outcome.gasUsed))
+        if message.context.block.fork >= .amsterdam { writer.gasDimensions(of: traced.outcome) }
         writer.name("failed")
         writer.bool(!traced.outcome.succeeded)
         writer.name("returnValue")
@@ -160,6 +161,16 @@ extension TracerGroup {
 }
 
 extension JSONWriter {
+    /// The two kinds of gas that the block counts (EIP-8037), and the refund, which only the sender gets (EIP-7778).
+    fileprivate mutating func gasDimensions(of outcome: TransactionOutcome) {
+        name("executionGasUsed")
+        number(Int(clamping: outcome.executionGasUsed))
+        name("stateGasUsed")
+        number(Int(clamping: outcome.stateGasUsed))
+        name("gasRefund")
+        number(Int(clamping: outcome.peakGasUsed - outcome.gasUsed))
+    }
+
     fileprivate mutating func selectors(_ tracer: SelectorTracer) {
         beginObject()
         for (selector, calls) in tracer.selectors {

@@ -21,11 +21,12 @@ extension RPCContext {
         supposing overrides: StateOverrides = .none, block: BlockOverrides = .none
     ) throws(RPCError) -> TracedMessage {
         let profile: ChainProfile = try profile(at: height)
-        let run: CallRun = try answering(limits) { () throws(CallError) in
+        var run: CallRun = try answering(limits) { () throws(CallError) in
             try CallRun(
                 request, at: height, supposing: overrides, block: block, on: chain, under: profile,
                 within: .after(limits.callTimeout), continuing: state)
         }
+        if tool.capsCallExecution { run = run.asTransaction }
         let gas: Gas = try gas(of: run, as: tool)
         let obstacle: CallObstacle? = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }
         if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)", cause: obstacle.reason.cause) }

@@ -5,7 +5,7 @@ import RPCServer
 
 extension JSONWriter {
     /// A frame and its callees in the format of Parity's `vmTrace`. They nest at most 1,024 deep.
-    mutating func vmTrace(_ frames: [VMTracer.TracedFrame], at index: Int = 0) throws(RPCError) {
+    mutating func vmTrace(_ frames: [VMTracer.TracedFrame], under fork: Fork, at index: Int = 0) throws(RPCError) {
         beginObject()
         name("code")
         hex(frames[index].code)
@@ -13,9 +13,9 @@ extension JSONWriter {
         beginArray()
         for operation in frames[index].operations {
             beginObject()
-            fields(of: operation)
+            fields(of: operation, under: fork)
             name("sub")
-            if let callee = operation.callee { try vmTrace(frames, at: callee) } else { null() }
+            if let callee = operation.callee { try vmTrace(frames, under: fork, at: callee) } else { null() }
             endObject()
             try checkSize()
         }
@@ -23,11 +23,11 @@ extension JSONWriter {
         endObject()
     }
 
-    private mutating func fields(of operation: VMTracer.TracedOperation) {
+    private mutating func fields(of operation: VMTracer.TracedOperation, under fork: Fork) {
         name("pc")
         number(operation.position)
         name("op")
-        string(Opcode.traceName(operation.opcode))
+        string(Opcode.traceName(operation.opcode, at: fork))
         name("cost")
         number(operation.cost)
         name("ex")

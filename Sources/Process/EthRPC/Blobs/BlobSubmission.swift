@@ -37,6 +37,8 @@ extension RPCContext {
                 if let wrapped { wrapped.transaction } else { try profile.pooledTransaction(envelope) }
             try profile.check(transaction, after: parent)
             sent = SentTransaction(transaction, from: try sender(of: transaction))
+            // Amsterdam's intrinsic gas depends on the sender.
+            if parent.slotNumber != nil { try profile.check(transaction, from: sent.sender, after: parent) }
         } catch {
             throw error.inRPCTerms
         }

@@ -146,7 +146,7 @@ extension Halt {
         switch self {
         case .outOfGas: point.flatMap(gasText) ?? "out of gas"
         case .stackUnderflow:
-            "stack underflow" + (point.map { " (\($0.stackCount) <=> \($0.stackCountNeeded))" } ?? "")
+            "stack underflow" + (point.map(stackText) ?? "")
         case .stackOverflow: "stack limit reached 1024 (1023)"
         case .undefinedOpcode: "invalid opcode: " + (point.map { opcodeText($0.opcode) } ?? "unknown")
         case .invalidJump: "invalid jump destination"
@@ -162,6 +162,11 @@ extension Halt {
         case .precompileFailure: "precompiled contract failed"
         }
     }
+}
+
+/// Empty for the opcodes whose operand says how many words they need (EIP-8024).
+private func stackText(_ point: HaltPoint) -> String {
+    point.stackCountNeeded == 0 ? "" : " (\(point.stackCount) <=> \(point.stackCountNeeded))"
 }
 
 private func opcodeText(_ opcode: UInt8) -> String {

@@ -42,7 +42,12 @@ extension RPCContext {
     /// Tools that ask for a whole block's gas mean as much as they can get. A limit that `tool` would refuse is kept.
     private func grantedGas(_ gas: Gas, after header: EthereumHeader, as tool: ToolProfile) throws(RPCError) -> Gas {
         guard case .own(let chain) = profile.rules, gas > chain.rules.transactionGasMax else { return gas }
-        let (rules, cap): (ChainRules, Gas) = (chain.rules, chain.rules.transactionGasMax)
+        let rules: ChainRules = chain.rules
+        // From Amsterdam on, a transaction may have all of a block's gas.
+        let cap: Gas =
+            try rules.hardfork < .amsterdam
+            ? rules.transactionGasMax : min(rules.transactionGasLimitMax, nextGasLimit(after: header))
+        guard gas > cap else { return gas }
         // With an economy or a parent chain, the cap of EIP-7825 is not the user's choice.
         let isChosen: Bool =
             cap == TransactionPolicy.ethereum(.osaka).gasMax && cap < chain.genesis.gasLimit && rules.economy == nil

@@ -17,21 +17,28 @@ struct BlockTipCache: Sendable {
         }
     }
 
+    fileprivate struct Payment: Sendable {
+        /// What the senders paid for. From Amsterdam on, the header's `gasUsed` is another figure (EIP-7778, EIP-8037).
+        let gas: Gas
+        let tips: UInt256
+    }
+
     /// The limit of each of the two generations, about 8 MiB.
     private static let generationBlocksMax: Int = 25_000
 
-    fileprivate let known: Memo<Key, UInt256> = Memo(generationMax: generationBlocksMax)
+    fileprivate let known: Memo<Key, Payment> = Memo(generationMax: generationBlocksMax)
 }
 
 extension RPCContext {
     /// What the transactions of that block paid for gas: base fees, which are burnt, and tips.
     package func fees(paidIn header: EthereumHeader) throws(RPCError) -> (burnt: UInt256, tips: UInt256) {
-        (header.baseFee &* UInt256(header.gasUsed), try tips(paidIn: header))
+        let paid: BlockTipCache.Payment = try payment(in: header)
+        return (header.baseFee &* UInt256(paid.gas), paid.tips)
     }
 
     /// Only the first call decodes the block.
-    private func tips(paidIn header: EthereumHeader) throws(RPCError) -> UInt256 {
-        guard header.transactionsRoot != Header.emptyTrieRoot else { return 0 }
+    private func payment(in header: EthereumHeader) throws(RPCError) -> BlockTipCache.Payment {
+        guard header.transactionsRoot != Header.emptyTrieRoot else { return BlockTipCache.Payment(gas: 0, tips: 0) }
         if let known = blockTips.known[BlockTipCache.Key(header)] { return known }
         guard let block = try blocks.block(at: header.number) else {
             throw .internalError("block \(header.number) is missing")
@@ -44,7 +51,8 @@ extension RPCContext {
             gasBefore += gas
         }
         // After a rollback this is another block than the caller's, and the dispatcher repeats the call.
-        blockTips.known.keep(tips, for: BlockTipCache.Key(block.header))
-        return tips
+        let paid: BlockTipCache.Payment = BlockTipCache.Payment(gas: gasBefore, tips: tips)
+        blockTips.known.keep(paid, for: BlockTipCache.Key(block.header))
+        return paid
     }
 }

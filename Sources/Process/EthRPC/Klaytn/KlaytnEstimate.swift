@@ -1,5 +1,6 @@
 package import Calls
 package import Chain
+import Crypto
 import EVM
 import JSON
 package import Primitives
@@ -61,8 +62,23 @@ extension RPCContext {
         // Without a price: the sender may have nothing.
         var call = CallRequest(from: transaction.from, to: content.to, value: content.value, data: content.data)
         call.feePayer = transaction.feePayer
-        let plain = try transaction.type.runsCode ? estimate(prepare(call)) : content.intrinsicGas
-        return signing + max(plain + transaction.furtherGas, content.floorGas + transaction.furtherFloorGas)
+        let fixed: (intrinsic: Gas, floor: Gas) = try fixedGas(of: call, at: height)
+        let plain = try transaction.type.runsCode ? estimate(prepare(call)) : fixed.intrinsic
+        return signing + max(plain + transaction.furtherGas, fixed.floor + transaction.furtherFloorGas)
+    }
+
+    /// What `call` costs if it runs no code.
+    private func fixedGas(of call: CallRequest, at height: Height) throws(RPCError) -> (intrinsic: Gas, floor: Gas) {
+        let content: Transaction.Content = call.content
+        guard case .own(let spec) = profile.rules, case let fork = spec.rules.fork, fork >= .amsterdam else {
+            return (content.intrinsicGas, content.floorGas)
+        }
+        let plain: Transaction = Transaction(content, signature: AccountSignature(r: 0, s: 0, yParity: false))
+        var gas: Gas = plain.intrinsicGas(at: fork, from: call.from)
+        if !content.value.isZero, let to = content.to, try account(to, at: height)?.isEmpty ?? true {
+            gas += AmsterdamGas.newAccount
+        }
+        return (gas, plain.floorGas(at: fork, from: call.from))
     }
 
     package func key(of account: Address, at height: Height) throws(RPCError) -> KlaytnKey {

@@ -125,7 +125,7 @@ extension RPCContext {
         }
         let affordable: Gas = try answering(limits) { () throws(CallError) in try run.affordableGas() ?? 0 }
         // A sender who cannot pay for any transaction gets the error about funds, not one about gas.
-        return affordable < GasSchedule.transaction ? gas : min(gas, affordable)
+        return affordable < run.fork.transactionGasMin ? gas : min(gas, affordable)
     }
 
     /// Another call, with the block and the overrides of `arguments`.
@@ -133,7 +133,8 @@ extension RPCContext {
         let height = try stateHeight(arguments.blockOrHash(1))
         let overrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
         let block = try (arguments.readOptional(3, BlockOverrides.init) ?? .none).checkedForCall()
-        return try run(call, at: height, supposing: overrides, block: block)
+        let run: CallRun = try run(call, at: height, supposing: overrides, block: block)
+        return tool(arguments).capsCallExecution ? run.asTransaction : run
     }
 
     package func run(

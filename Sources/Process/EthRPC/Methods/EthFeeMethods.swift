@@ -155,7 +155,7 @@ extension RPCContext {
         var place = 0
         var gas = paid[0].gas
         return percentiles.map { percentile in
-            let threshold = Gas(exactly: (Double(block.header.gasUsed) * percentile / 100).rounded(.down)) ?? .max
+            let threshold = Gas(exactly: (Double(gasBefore) * percentile / 100).rounded(.down)) ?? .max
             while gas < threshold, place < paid.count - 1 {
                 place += 1
                 gas += paid[place].gas

@@ -15,11 +15,11 @@ extension RPCContext {
         return cheatCodes.tool.checksExecutionRequests && spec.rules.hardfork >= .prague && origin == nil
     }
 
-    /// Throws if a request contract fails (EIP-7002, EIP-7251), or the next block would have a malformed deposit.
+    /// Throws if a request contract fails (EIP-7002, EIP-7251, EIP-8282), or the next block would have a malformed deposit.
     package func checkRequestsOfNextBlock() async throws(RPCError) {
         guard checksRequests else { return }
         let head: Height = chain.headHeight
-        for contract in [SystemCalls.withdrawals, SystemCalls.consolidations] {
+        for (_, contract) in SystemCallRules().requestContracts(at: profile.fork(of: try self.head().header)) {
             let call: CallRun = try run(CallRequest(from: SystemAddress.caller, to: contract), at: head)
             do throws(CallError) { _ = try call.answer(gas: CallMessage.bySystem(to: contract, []).gas) } catch {
                 guard case .failed = error else { throw error.inRPCTerms(limits) }

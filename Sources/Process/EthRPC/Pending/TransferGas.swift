@@ -7,15 +7,18 @@ import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles
+import Validation
 
 extension RPCContext {
     /// The gas of a plain transfer, if it can be known without building the pending block.
     ///
     /// A transfer runs no code, so while the pool is empty only the next block's rules, base fee and gas limit matter to it.
+    /// Nil from Amsterdam on, where transfers have different prices.
     /// Nil for any other request, and for a transfer that fails: the full estimate then finds the result or the error.
     func transferGas(of request: CallRequest) async throws(RPCError) -> Gas? {
         let gas: Gas = GasSchedule.transaction
-        guard case .own = profile.rules, let recipient = request.content.to, request.content.data.isEmpty,
+        guard case .own(let spec) = profile.rules, spec.rules.hardfork < .amsterdam,
+            let recipient = request.content.to, request.content.data.isEmpty,
             request.content.kind != .blob, request.gas == nil, !pending.hadCandidates,
             case .changed(let next) = await node.nextBlock(unlessAt: nil, candidatesMax: 1), next.candidates.isEmpty,
             let parent = try block(.height(next.parent))?.header,

@@ -163,6 +163,9 @@ public protocol ChainReader: StateHistory {
     /// What it takes to execute the block at that height without the rest of the state; nil for genesis and above the
     /// head.
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness?
+
+    /// Executes the block at that height again, and returns its access list. Nil if there is none to execute.
+    func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList?
 }
 
 extension ChainReader {
@@ -242,6 +245,11 @@ extension ChainReader {
     /// What a reader without tries says.
     public func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
         throw .notRetained("the state tries before block \(height) are not available")
+    }
+
+    /// What a reader says that cannot execute blocks.
+    public func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList? {
+        throw .notRetained("the access list of block \(height) is not available")
     }
 
     /// Recovers every sender anew: 49 µs each. A reader that remembers them answers faster.

@@ -13,6 +13,10 @@ import { call } from "./rpc.js";
 /** @typedef {{token: string, from: string, to: string, amount?: bigint, id?: bigint, log: any}} Transfer */
 
 const transferTopic = identifier(declaration("event Transfer(address, address, uint256)"));
+/** From Amsterdam on, each transfer of KLAY has a Transfer log with this address (EIP-7708). It is no token. */
+const coinLogAddress = "0xfffffffffffffffffffffffffffffffffffffffe";
+/** @param {{address: string}} log */
+const isOfToken = ({ address }) => address !== coinLogAddress;
 export const searchedBlocksMax = 10_000;
 const tokensMax = 20;
 const searchedTokensMax = 100;
@@ -20,6 +24,7 @@ const idsMax = 12;
 const transfersMax = 20;
 const nameMax = 100;
 const decimalsMax = 77;
+const coinDecimals = 18;
 
 const unloggedTokens = () => extensions.flatMap(({ tokens }) => tokens?.() ?? []);
 
@@ -78,8 +83,9 @@ export const transferTable = (transfers, namesTransaction = true) =>
     transfers
       .slice(0, transfersMax)
       .map(({ token, from, to, amount, id, log }) => [
-        tokenLink(token),
-        amount === undefined ? `NFT #${truncated(String(id), 20)}` : tokenAmount(token, amount),
+        ...(isOfToken(log)
+          ? [tokenLink(token), amount === undefined ? `NFT #${truncated(String(id), 20)}` : tokenAmount(token, amount)]
+          : ["KLAY", decimal(amount ?? 0n, coinDecimals)]),
         BigInt(from) ? accountLink(from) : "minted",
         BigInt(to) ? accountLink(to) : "burned",
         ...(namesTransaction ? [transactionLink(log.transactionHash), blockLink(number(log.blockNumber))] : []),
@@ -104,7 +110,7 @@ async function readTransfersUpTo(head, span = Math.min(searchedBlocksMax, head -
  * @param {string} symbol In lower case. @returns {Promise<string[]>}
  */
 export async function findTokens(symbol) {
-  const logs = (await readTransfersUpTo(number(await call("eth_blockNumber")))).reverse();
+  const logs = (await readTransfersUpTo(number(await call("eth_blockNumber")))).filter(isOfToken).reverse();
   const tokens = unique([...unloggedTokens(), ...logs.map(({ address }) => address)]).slice(0, searchedTokensMax);
   const symbols = await Promise.all(tokens.map((token) => tryRead(token, "symbol()", "string")));
   return tokens.filter((_, index) => symbols[index]?.toLowerCase() === symbol);
@@ -128,7 +134,7 @@ export async function readTokens(account) {
     (one, other) =>
       number(other.blockNumber) - number(one.blockNumber) || number(other.logIndex) - number(one.logIndex),
   );
-  const transfers = transfersIn(logs);
+  const transfers = transfersIn(logs.filter(isOfToken));
   const transferred = transfers.map(({ token }) => token);
   const candidates = await Promise.all(
     unique([...transferred, ...unloggedTokens()])

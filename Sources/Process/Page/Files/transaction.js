@@ -127,7 +127,7 @@ function drawFound({ transaction, receipt, klaytn, header, senderKey, newKey }) 
       ]),
     ),
     transfers.length > 0 &&
-      card("transfers", plural(transfers.length, "token transfer"), transferTable(transfers, false)),
+      card("transfers", plural(transfers.length, "transfer"), transferTable(transfers, false)),
     logs.length > 0 &&
       card(
         "events",

@@ -45,14 +45,24 @@ struct FollowedChain: FiledChain {
     func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate? { nil }
 
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
+        try replay(height)?.witness
+    }
+
+    func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList? {
+        try replay(height)?.accessList
+    }
+
+    private typealias Replay = (witness: ExecutionWitness, accessList: BlockAccessList?)
+
+    private func replay(_ height: Height) throws(ChainReadError) -> Replay? {
         guard height > 0, let block = try block(at: height) else { return nil }
         try checkState(at: height - 1)
-        let recorded = try readFarBack { (view) throws(StorageError) -> Result<ExecutionWitness, EthereumFault> in
+        let recorded = try readFarBack { (view) throws(StorageError) -> Result<Replay, EthereumFault> in
             let recorder = WitnessRecorder(try view.foreignLedger(at: height - 1))
             do throws(EthereumFailure<StorageError>) {
-                _ = try execute(
+                let result: EthereumBlockResult = try execute(
                     block, by: network.seals?.proposer(of: block.header), reading: recorder, under: network.rules)
-                return .success(recorder.witness)
+                return .success((recorder.witness, result.accessList))
             } catch {
                 switch error {
                 case .invalid(let fault): return .failure(fault)

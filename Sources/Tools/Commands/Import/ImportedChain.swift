@@ -194,17 +194,27 @@ extension ImportedChain: ChainReader {
     }
 
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
+        try replay(height)?.witness
+    }
+
+    func accessList(ofBlockAt height: Height) throws(ChainReadError) -> BlockAccessList? {
+        try replay(height)?.accessList
+    }
+
+    private func replay(
+        _ height: Height
+    ) throws(ChainReadError) -> (witness: ExecutionWitness, accessList: BlockAccessList?)? {
         guard height > 0, height <= headHeight else { return nil }
         let recorder = WitnessRecorder(try state(at: height - 1))
         let block = blocks[Int(height)]
         do throws(EthereumFailure<StateGap>) {
-            _ = try EthereumChain.replay(
+            let result: EthereumBlockResult = try EthereumChain.replay(
                 block, by: seals?.proposer(of: block.header), after: blocks[Int(height) - 1], reading: recorder,
                 under: rules)
+            return (recorder.witness, result.accessList)
         } catch {
             throw .unreadable("block \(height) cannot be executed: \(error.readableDescription)")
         }
-        return recorder.witness
     }
 
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
