@@ -22,7 +22,7 @@ struct StoredChain: FiledChain {
     var foreignRollbacks: @Sendable () -> RollbackHistory = { RollbackHistory() }
     var showsOverrides: Bool
     private(set) var session: StateSession?
-    /// What PREVRANDAO returns in calls at a fork's pinned block. The header that stands in for it has zero.
+    /// What PREVRANDAO returns in calls at a fork's pinned block. The header that stands in for it lacks that value.
     var pinnedRandao: Hash32?
     private var presentation: HeaderPresentation
     let overriddenStates: Memo<OverrideKey, OverriddenState> = Memo(generationMax: 8)
@@ -34,7 +34,7 @@ struct StoredChain: FiledChain {
         (self.chain, self.readers, self.board, self.head) = (chain, readers, board, head)
         showsOverrides = chain.rules.hasOverrides
         presentation = HeaderPresentation(under: chain.rules.hardfork)
-        presentation.omitsLaterFields = tool.omitsLaterHeaderFields
+        presentation.omitsLaterFields = tool.omitsLaterHeaderFields && !chain.rules.hasExactHeaders
         presentation.hasLongReceipts = tool.hasLongReceipts
     }
 
@@ -79,7 +79,7 @@ struct StoredChain: FiledChain {
             }
             guard let run = try view.run(containing: height) else { return nil }
             let header: Header = run.derivedHeader(at: height, under: chain.rules)
-            return EthereumBlock(header: EthereumHeader(header), transactions: []).named(run.hash(at: height))
+            return EthereumBlock(withoutWithdrawals: EthereumHeader(header)).named(run.hash(at: height))
         }
     }
 
@@ -119,7 +119,10 @@ struct StoredChain: FiledChain {
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
         var header: Header? = try terms(at: height)?.header
-        if let pinnedRandao, height == chain.genesis.origin?.pin.number { header?.prevRandao = pinnedRandao }
+        if let pinnedRandao, height == chain.genesis.origin?.pin.number {
+            header?.prevRandao = pinnedRandao
+            header?.difficulty = chain.rules.difficulty(prevRandao: pinnedRandao)
+        }
         return header.map { EthereumHeader($0) }
     }
 

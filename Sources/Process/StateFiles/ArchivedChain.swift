@@ -61,6 +61,7 @@ struct ArchivedChain: ChainReader {
                 after: model.excessBlobGas ?? 0, used: model.blobGasUsed ?? 0, baseFee: model.baseFee,
                 runLength: height - start)
         }
+        header.conform(to: genesis.rules)
         return DumpedBlock(derived: header, hash: above.hash(ofMissing: height))
     }
 
@@ -81,7 +82,7 @@ struct ArchivedChain: ChainReader {
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
         guard let found = try archived(height) else { return try base.block(at: height) }
-        // A council's headers have the fields of all hardforks, and its nodes hide some of them.
+        // A council's headers may have the fields of later hardforks, and its nodes hide some of them.
         guard found.isDerived || found.block.header.extraData.count == Header.extraDataBytes,
             let presentation = try base.block(at: genesis.height)?.header.presentation
         else { return found.block }

@@ -32,7 +32,7 @@ public struct PendingBlock: Sendable {
         header.transactionsRoot = Block.transactionsRoot(of: transactions)
         header.receiptsRoot = Receipt.root(of: effects.receipts)
         header.logsBloom = Receipt.bloom(of: effects.receipts)
-        block = EthereumBlock(header: header, transactions: transactions)
+        block = EthereumBlock(withoutWithdrawals: header, transactions: transactions)
         (senders, receipts) = (effects.senders, effects.receipts)
         changes = effects.changes
         accounts = Dictionary(changes.accounts.map { ($0.address, $0.after) }, uniquingKeysWith: { $1 })
@@ -88,6 +88,7 @@ public struct PendingBlockDraft: ~Copyable {
         if case .own(let spec) = profile.rules, spec.rules.hasExtendedOverrides, header.parentBeaconBlockRoot != nil {
             header.parentBeaconBlockRoot = overridden.beaconRoot ?? .zero
         }
+        if case .own(let spec) = profile.rules { header.conform(to: spec.rules) }
         self.header = header
         execution = BlockExecution(
             in: profile.environment(of: header), policy: profile.policy(of: header), natives: profile.natives,

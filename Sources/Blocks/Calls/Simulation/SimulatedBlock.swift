@@ -3,6 +3,7 @@ public import EVM
 public import EthereumChain
 public import Primitives
 import Trie
+import Validation
 
 /// What came of one call of a simulated block.
 public struct SimulatedCall: Sendable {
@@ -65,7 +66,7 @@ extension EthereumHeader {
         difficulty = previous.difficulty
         self = request.overrides.applied(to: self)
         slotNumber = profile.slotNumber(of: self, after: previous)
-        if case .own = profile.rules, conventions == .geth { return }
+        if case .own(let chain) = profile.rules, conventions == .geth, !chain.rules.hasExactHeaders { return }
         let fork: Fork = profile.fork(of: self)
         if fork < .prague { requestsHash = nil }
         if fork < .cancun { (blobGasUsed, excessBlobGas, parentBeaconBlockRoot) = (nil, nil, nil) }

@@ -53,6 +53,11 @@ public struct ChainProfile: Sendable {
         inherited?.numberOffset.map { header.number &+ $0 }
     }
 
+    /// Whether this is a council's chain whose headers lack Cancun's fields. It runs as if they were zero.
+    var omitsCancunFields: Bool {
+        if case .own(let chain) = rules { chain.rules.headerForm < .cancun } else { false }
+    }
+
     /// What code sees in the block that `header` begins.
     public func environment(of header: EthereumHeader) -> BlockEnvironment {
         switch rules {
@@ -60,7 +65,7 @@ public struct ChainProfile: Sendable {
             BlockEnvironment(
                 under: chain.rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
                 gasLimit: header.gasLimit, baseFeePerGas: header.baseFee,
-                // Only an override or a fork's origin gives a header a difficulty, which code sees before Paris.
+                // Code sees the difficulty before Paris, but a chain without exact headers has none.
                 prevRandao: header.difficulty.isZero || chain.rules.hardfork >= .paris
                     ? header.prevRandao : header.difficulty.hash,
                 excessBlobGas: header.excessBlobGas ?? 0)
@@ -101,17 +106,17 @@ public struct ChainProfile: Sendable {
     }
 
     /// What one blob gas costs in the block of `header` (EIP-4844). It is constant on a chain without blobs,
-    /// and nothing before Cancun.
+    /// and nothing on an Ethereum chain before Cancun.
     public func blobBaseFee(of header: EthereumHeader) -> UInt256 {
-        guard let excess = header.excessBlobGas else { return 0 }
-        return blobBaseFee(excess, at: header.timestamp)
+        guard header.excessBlobGas != nil || omitsCancunFields else { return 0 }
+        return blobBaseFee(header.excessBlobGas ?? 0, at: header.timestamp)
     }
 
     /// What one blob gas costs in the block after `parent`.
     ///
     /// - Parameter timestamp: Of that block, in seconds since 1970; it may begin a fork.
     public func blobBaseFee(after parent: EthereumHeader, at timestamp: UInt64) -> UInt256 {
-        guard parent.excessBlobGas != nil || blobSchedule != nil else { return 0 }
+        guard parent.excessBlobGas != nil || blobSchedule != nil || omitsCancunFields else { return 0 }
         return blobBaseFee(excessBlobGas(after: parent, at: timestamp), at: timestamp)
     }
 

@@ -27,7 +27,7 @@ public struct BlockReplay: ~Copyable {
         let environment = profile.environment(of: block.header)
         let state = CallState(chain, at: block.header.number - 1, within: limit)
         var stage = TraceStage(state, fork: environment.fork)
-        try stage.open(environment, block.header, profile.natives)
+        try stage.open(environment, block.header, under: profile)
         (self.block, self.senders, self.environment, self.state) = (block, senders, environment, state)
         (policy, natives) = (profile.policy(of: block.header), profile.natives)
         self.stage = stage

@@ -42,11 +42,12 @@ public struct TraceStage: ~Copyable {
     }
 
     /// What a block does before its first transaction (EIP-4788, EIP-2935).
-    mutating func open(_ block: BlockEnvironment, _ header: EthereumHeader, _ natives: NativeContracts)
+    mutating func open(_ block: BlockEnvironment, _ header: EthereumHeader, under profile: ChainProfile)
         throws(CallError)
     {
-        guard let beaconRoot = header.parentBeaconBlockRoot else { return }
-        try call(SystemAddress.beaconRoots, beaconRoot.bytes, in: block, natives)
+        guard header.parentBeaconBlockRoot != nil || profile.omitsCancunFields else { return }
+        let natives: NativeContracts = profile.natives
+        try call(SystemAddress.beaconRoots, (header.parentBeaconBlockRoot ?? .zero).bytes, in: block, natives)
         if block.fork >= .prague { try call(SystemAddress.history, header.parentHash.bytes, in: block, natives) }
     }
 
