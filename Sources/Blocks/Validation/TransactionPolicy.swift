@@ -27,6 +27,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     package var namesBeneficiaries: Bool = false
     /// Whether an account with code may send, against EIP-3607.
     var allowsSendersWithCode: Bool = false
+    /// Whether the copy of an OP Stack deposit runs as a deposit.
+    var takesDeposits: Bool = false
     /// The rule that a transaction of type 3 without blobs breaks. Fault files expect the same on all of our chains.
     var emptyBlobListRule: BlockRule = .blobs
 
@@ -47,6 +49,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         emptyBlobListRule = .transactionKind
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         allowsSendersWithCode = rules.allowsSendersWithCode
+        takesDeposits = rules.hasOptimismDeposits
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
         namesBeneficiaries = rules.parent != nil && shard == nil && rules.hasIsolatedMessages
     }

@@ -64,7 +64,9 @@ public struct TransactionRules: Sendable {
         do throws(TransactionError) {
             try check(transaction)
             let sender: Address = try signer(of: transaction, known: known)
-            if block.fork >= .amsterdam { try checkIntrinsicGas(of: transaction, from: sender) }
+            if block.fork >= .amsterdam, policy.mint(of: transaction) == nil {
+                try checkIntrinsicGas(of: transaction, from: sender)
+            }
             return sender
         } catch {
             throw BlockFault(error, of: transaction, at: index, under: policy)
@@ -95,8 +97,10 @@ public struct TransactionRules: Sendable {
             throw .wrongChain(expected: policy.shard?.rules.chainID ?? block.chainID, found: chainID)
         }
         try transaction.klaytn?.fields.checkFields()
-        try checkGas(of: transaction)
-        try checkFees(of: transaction)
+        if policy.mint(of: transaction) == nil {
+            try checkGas(of: transaction)
+            try checkFees(of: transaction)
+        }
         // EIP-2681
         guard transaction.nonce <= Transaction.nonceMax else { throw .nonceTooHigh }
         guard transaction.gasLimit <= block.gasLimit else {

@@ -45,12 +45,15 @@ private struct TransactionRun {
     /// Peb per gas that the sender pays. Below the base fee only where nobody asked for `.feeCap`; then all is burned.
     let price: UInt256
     let machine: Machine
+    /// Nil unless the transaction is an OP Stack deposit.
+    let mint: UInt256?
 
     init(_ transaction: Transaction, from sender: Address, in context: TransactionContext, on machine: Machine) {
         self.machine = machine
-        self.transaction = transaction
+        mint = context.policy.mint(of: transaction)
+        self.transaction = mint == nil ? transaction : transaction.withoutAccessList
         self.sender = sender
-        self.context = context
+        self.context = mint == nil ? context : context.forDeposit
         let offered: UInt256 =
             transaction.effectiveGasPrice(baseFee: context.block.baseFeePerGas) ?? transaction.maxFeePerGas
         price = context.policy.waivesTips ? min(offered, context.block.baseFeePerGas) : offered
@@ -59,7 +62,7 @@ private struct TransactionRun {
     func apply<State: StateReader>(
         to journal: inout Journal<State>, executing execute: Execution<State>
     ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
-        let account: Account
+        var account: Account
         let code: Bytes
         do throws(State.Failure) {
             account = try journal.peek(sender) ?? Account()
@@ -74,6 +77,7 @@ private struct TransactionRun {
         }
         if context.policy.takesKlaytn { try checkParties(on: &journal) }
         if let shard = context.policy.shard { try checkHome(on: shard, &journal) }
+        if let mint { account.balance = account.balance.plusSaturating(mint) }
         do throws(State.Failure) {
             return try run(account, on: &journal, executing: execute)
         } catch {
@@ -287,6 +291,9 @@ private struct TransactionRun {
             caller: sender, target: transaction.to.map { .call($0) } ?? .create(nonce: transaction.nonce),
             value: transaction.value, input: transaction.data, gas: 0)
         gas.fund(&message)
+        if mint != nil, !transaction.isValidDeposit(from: sender, balance: account.balance, at: context.block.fork) {
+            message.isOutOfGas = true
+        }
         message.runsCode = transaction.klaytn?.fields.type.runsCode ?? true
         let checkpoint: Checkpoint = journal.checkpoint()
         let outcome =

@@ -28,6 +28,7 @@ extension ChainFeature {
             }
         ]
         + [amendment(FeatureEntry.extendedOverrides.name), amendment(FeatureEntry.lastingZeroBaseFee.name)]
+        + [amendment(FeatureEntry.optimismDeposits.name) { $0.origin == nil ? "only a fork runs deposits" : nil }]
         + [amendment(FeatureEntry.recoveryKeyName) { $0.recoveryKey == nil ? "its parameters are invalid" : nil }]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 

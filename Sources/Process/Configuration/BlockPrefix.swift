@@ -13,8 +13,9 @@ package struct BlockPrefix: Hashable, Sendable {
         package var succeeded: Bool?
         /// On the origin. Nil if a cache of an earlier release lacks it.
         package var gasUsed: Gas?
-        /// Whether it is the copy of an OP Stack deposit, for whose gas `changes` lend the sender the money.
-        package var isDeposit: Bool = false
+
+        /// Whether it is the copy of an OP Stack deposit.
+        package var isDeposit: Bool { transaction.depositMint != nil }
 
         package init(_ transaction: Transaction, original: Hash32) {
             (self.transaction, self.original) = (transaction, original)
@@ -22,7 +23,7 @@ package struct BlockPrefix: Hashable, Sendable {
     }
 
     package var entries: [Entry] = []
-    /// They give the block the origin's header fields, and the senders of deposits their funds.
+    /// They give the block the origin's header fields.
     package var changes: [Override.Change] = []
     /// Whether the user accepts that fees, and so balances, differ from the origin's.
     package var allowsGasDifference: Bool = false

@@ -164,6 +164,9 @@ extension TestnetManifest {
         if let bounds = emulation.profile.baseFeeBounds, !isWithoutFees, self.parent == nil {
             start.baseFeeBounds = min(bounds.lowerBound, initialBaseFee)...max(bounds.upperBound, initialBaseFee)
         }
-        return [pinned?.origin.entry, pinned?.environment.entry, start.entry, blobRules?.entry].compactMap(\.self)
+        let deposits: FeatureEntry? =
+            pinned?.prefix?.entries.contains(where: \.isDeposit) == true ? .optimismDeposits : nil
+        return [pinned?.origin.entry, pinned?.environment.entry, deposits, start.entry, blobRules?.entry]
+            .compactMap(\.self)
     }
 }

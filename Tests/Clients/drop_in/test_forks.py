@@ -453,19 +453,47 @@ class AtTransaction(WithForks):
         self.assertEqual(manual("txpool_status")["pending"], "0x1")
         wait_until("later blocks", lambda: timed.head("number") > PIN + 2)
 
-    def test_deposits_mint_and_pay_no_fee(self):
-        def deposits(transactions):
-            for nonce, (mint, value) in enumerate([(100, 30), (0, 20)]):
+    def replay_deposits(self, deposits, *options, size=ONE_NODE):
+        """Replaces the block's transactions. Its receipts say that the third fails, and that the others succeed."""
+        def edit(transactions):
+            for nonce, fields in enumerate(deposits):
+                own = {name: hex(value) if isinstance(value, int) else value for name, value in fields.items()}
                 transactions[nonce] = {
                     "type": "0x7e", "hash": self.sent[nonce], "sourceHash": word(nonce), "from": STRANGER, "to": NEWCOMER,
-                    "nonce": hex(nonce), "mint": hex(mint), "value": hex(value), "gas": hex(10**6), "gasPrice": "0x0", "input": "0x"}
+                    "nonce": hex(nonce), "value": "0x0", "gas": hex(10**6), "gasPrice": "0x0", "input": "0x"} | own
 
-        url = provider(self.addCleanup, edit=deposits).url
-        rpc = self.start("-f", url, "--fork-transaction-hash", self.sent[1], size=["--port", "0", "--validators", "2", "--rangers", "1"])
+        url = provider(self.addCleanup, edit=edit).url
+        return self.start("-f", url, "--fork-transaction-hash", self.sent[len(deposits) - 1], *options, size=size)
+
+    def test_deposits_mint_in_their_order_and_pay_no_fee(self):
+        # Logs the balance of ORIGIN, and GASPRICE.
+        reporter = {"to": None, "input": "0x32315f523a60205260405fa0"}
+        deposits = [{"mint": 100, "value": 30}, reporter, {"mint": 5, "value": 76}, {"mint": 1000, "value": 20, "gas": 20_000_000}]
+        rpc = self.replay_deposits(deposits, "--enable-tx-gas-limit", size=["--port", "0", "--validators", "2", "--rangers", "1"])
         self.assertEqual((rpc.head("number"), rpc.head("baseFeePerGas")), (PIN + 1, origin.head("baseFeePerGas")))
-        for _ in range(2):
-            self.assertEqual([int(rpc("eth_getBalance", account), 16) for account in (STRANGER, NEWCOMER)], [50, 50])
-            rpc("evm_mine")
+        receipts = rpc("eth_getBlockReceipts", "latest")
+        self.assertEqual(receipts[1]["logs"][0]["data"], word(70) + word(0)[2:])
+        self.assertEqual([int(receipts[index]["gasUsed"], 16) for index in (0, 2, 3)], [21_000, 10**6, 21_000])
+        self.assertEqual({receipt["effectiveGasPrice"] for receipt in receipts}, {"0x0"})
+        traces = rpc("debug_traceBlockByNumber", "latest", {"tracer": "callTracer"})
+        self.assertEqual(["error" in trace["result"] for trace in traces], [False, False, True, False])
+        rpc("evm_mine")
+        for node in rpc("testnet_network")["nodes"]:
+            client = Client(node["url"])
+            self.assertEqual([int(client("eth_getBalance", account), 16) for account in (STRANGER, NEWCOMER)], [1055, 50])
+            self.assertEqual(client("eth_getTransactionCount", STRANGER), "0x4")
+
+    def test_a_deposit_below_its_intrinsic_gas_fails_and_keeps_its_mint(self):
+        for hardfork in ("osaka", "amsterdam"):
+            rpc = self.replay_deposits([{}, {}, {"mint": 7, "value": 1, "gas": 100}, {}], "--hardfork", hardfork)
+            self.assertEqual(rpc("eth_getBlockReceipts", "latest")[2]["gasUsed"], hex(100))
+            self.assertEqual([rpc(method, STRANGER) for method in ("eth_getBalance", "eth_getTransactionCount")], ["0x7", "0x4"])
+
+    def test_the_copy_of_a_deposit_mints_nothing_on_other_chains(self):
+        rpc = self.fork("--base-fee", 0, "--auto-impersonate")
+        marker = [{"address": f"0x{0x7e:040x}", "storageKeys": [word(1), word(100)]}]
+        sent = rpc.pay(STRANGER, to=NEWCOMER, value="0x0", gas=hex(10**5), maxFeePerGas="0x0", maxPriorityFeePerGas="0x0", accessList=marker)
+        self.assertEqual((mined(rpc, sent)["status"], rpc("eth_getBalance", STRANGER)), ("0x1", "0x0"))
 
     def test_an_earlier_transaction_of_an_unknown_type_is_refused(self):
         url = provider(self.addCleanup, edit=lambda transactions: transactions[0].update(type="0x6a")).url

@@ -128,7 +128,9 @@ public struct PendingBlockDraft: ~Copyable {
         guard try transaction.nonce >= execution.nonce(of: sender) else { return }
         let paysForBlobs: Bool =
             transaction.kind != .blob || transaction.maxFeePerBlobGas >= execution.block.blobBaseFee
-        guard transaction.maxFeePerGas >= header.baseFee, paysForBlobs else {
+        let paysForGas: Bool =
+            transaction.maxFeePerGas >= header.baseFee || profile.policy(of: header).mint(of: transaction) != nil
+        guard paysForGas, paysForBlobs else {
             stopped.insert(sender)
             return
         }

@@ -98,7 +98,7 @@ struct TransactionPin {
             do {
                 transaction =
                     try isDeposit
-                    ? copy(ofDeposit: json, onChain: manifest.chainID, funding: &prefix.changes)
+                    ? copy(ofDeposit: json, onChain: manifest.chainID)
                     : decoded[index] ?? Transaction(json: json)
             } catch { throw OriginUnavailable("cannot replay \(name): \(error)") }
             var (content, change): (Transaction.Content, String) = (transaction.content, "with the fork's chain id")
@@ -119,32 +119,24 @@ struct TransactionPin {
             if transaction.hash != original { warnings.append("\(name) is replayed as \(transaction.hash), \(change)") }
             var entry: BlockPrefix.Entry = .init(transaction, original: original)
             let receipt: JSONValue? = receipts.first { $0["transactionHash"]?.word?.hash == original }
-            (entry.succeeded, entry.isDeposit) = (receipt?["status"]?.word.map { !$0.isZero }, isDeposit)
+            entry.succeeded = receipt?["status"]?.word.map { !$0.isZero }
             entry.gasUsed = receipt?["gasUsed"]?.word?.asUInt64
             prefix.entries.append(entry)
         }
-        prefix.changes += headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
+        prefix.changes = headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
         prefix.allowsGasDifference = manifest.fork?.allowsGasDifference == true
         return (prefix, warnings)
     }
 
-    /// A deposit pays no fee, but a transaction of the fork must pay the base fee. So its sender gets the price of its gas
-    /// limit besides the minted amount, and the replay takes back the rest.
-    private func copy(ofDeposit json: JSONValue, onChain chainID: UInt64, funding changes: inout [Override.Change])
-        throws(JSONMismatch) -> Transaction
-    {
+    private func copy(ofDeposit json: JSONValue, onChain chainID: UInt64) throws(JSONMismatch) -> Transaction {
         let reader: JSONReader = try .init(json)
-        let sender: Address = try reader.required("from", .addressArgument)
         let content: Transaction.Content = .init(
-            kind: .legacy, chainID: chainID, nonce: try reader.required("nonce", .quantity),
-            maxFeePerGas: block["baseFeePerGas"]?.word ?? 0, gasLimit: try reader.required("gas", .quantity),
-            to: try reader.optional("to", .addressArgument), value: try reader.required("value", .quantity),
-            data: try reader.required("input", .dataArgument))
-        // After an overflow the sender cannot pay, so the replay fails.
-        let loan: UInt256 = content.maxFeePerGas.multipliedReportingOverflow(by: UInt256(content.gasLimit)).partialValue
-        let mint: UInt256 = try reader.optional("mint", .quantity) ?? 0
-        changes += [mint, loan].filter { !$0.isZero }.map { .addedBalance(sender, $0) }
-        return .claimed(content, from: sender)
+            chainID: chainID, nonce: try reader.required("nonce", .quantity), maxFeePerGas: 0,
+            gasLimit: try reader.required("gas", .quantity), to: try reader.optional("to", .addressArgument),
+            value: try reader.required("value", .quantity), data: try reader.required("input", .dataArgument))
+        return .deposit(
+            content, from: try reader.required("from", .addressArgument),
+            mint: try reader.optional("mint", .quantity) ?? 0, sourceHash: try reader.required("sourceHash", .hash))
     }
 
     private func headerChanges(for manifest: TestnetManifest, replaying transactions: [Transaction], isKaia: Bool)

@@ -21,9 +21,7 @@ extension BlockPrefix {
             for entry in entries {
                 let used: Gas = try await entry.checkedReceipt(on: chain).gasUsed
                 // The gas of a deposit is free, and before Regolith its receipt shows the limit.
-                if entry.isDeposit {
-                    try await entry.reclaimUnusedGas(used: used, on: chain)
-                } else if let original = entry.gasUsed, original != used {
+                if !entry.isDeposit, let original = entry.gasUsed, original != used {
                     let difference: String =
                         "transaction \(entry.original) has used \(used.grouped) gas on the fork, but \(original.grouped) on the origin"
                     guard allowsGasDifference else {
@@ -36,7 +34,6 @@ extension BlockPrefix {
                     warn(difference)
                 }
             }
-            if entries.contains(where: \.isDeposit) { try await network.barrier() }
         } catch {
             throw TestnetError.operation(
                 "failed to replay fork transaction prefix up to \(last)", reason: error.readableDescription)
@@ -90,14 +87,6 @@ extension BlockPrefix.Entry {
             reason: receipt.succeeded
                 ? "it failed on the origin, but succeeded on the fork"
                 : "it succeeded on the origin, but failed on the fork")
-    }
-
-    /// Takes back what the sender of a deposit was lent and has not spent, so that its gas has been free.
-    fileprivate func reclaimUnusedGas(used: Gas, on chain: ChainClient) async throws {
-        guard let sender = transaction.claimedSender else { preconditionFailure("the copy of a deposit is unsigned") }
-        let unused: UInt256 = UInt256(transaction.gasLimit - used) * transaction.maxFeePerGas
-        let balance: UInt256 = try await chain.balance(of: sender, at: .latest)
-        try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes([.balance(sender, balance - min(unused, balance))]))
     }
 }
 

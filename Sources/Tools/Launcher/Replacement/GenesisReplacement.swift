@@ -131,7 +131,7 @@ package struct GenesisReplacement: Sendable {
         var rules: ChainRules = old.rules
         let replaced: [String] =
             [Origin.featureName, InheritedEnvironment.featureName, ChainStart.featureName, BlobRules.featureName]
-            + Hardfork.allCases.map(\.rawValue)
+            + [FeatureEntry.optimismDeposits.name] + Hardfork.allCases.map(\.rawValue)
         rules.features =
             old.rules.features.filter { !replaced.contains($0.name) }
             + manifest.options.filter { replaced.contains($0.name) }
