@@ -10,6 +10,8 @@ public struct ChainStart: Hashable, Sendable {
     public var stateFile: Hash32?
     /// The bounds of the base fee until the council votes for others.
     public var baseFeeBounds: ClosedRange<UInt256>?
+    /// A block's slot number minus its height, modulo 2⁶⁴, if the chain continues the slots of a beacon chain.
+    public var slotOffset: UInt64?
 
     /// The terms of the first sealed block.
     public var gas: GasTerms { GasTerms(baseFeeMin: baseFeeBounds?.lowerBound, baseFeeMax: baseFeeBounds?.upperBound) }
@@ -26,6 +28,7 @@ public struct ChainStart: Hashable, Sendable {
         parameters["baseFee"] = baseFee
         parameters["stateFile"] = stateFile.map { UInt256($0) }
         (parameters["baseFeeMin"], parameters["baseFeeMax"]) = (gas.baseFeeMin, gas.baseFeeMax)
+        parameters["slotOffset"] = slotOffset.map { UInt256($0) }
         return parameters.all.isEmpty ? nil : FeatureEntry(name: Self.featureName, parameters: parameters.bytes)
     }
 
@@ -35,6 +38,7 @@ public struct ChainStart: Hashable, Sendable {
             lastBlock = Origin.Pin(number: number, hash: hash.hash)
         }
         (baseFee, stateFile) = (named["baseFee"], named["stateFile"]?.hash)
+        slotOffset = named["slotOffset"]?.asUInt64
         if let lower = named["baseFeeMin"], let upper = named["baseFeeMax"], lower <= upper {
             baseFeeBounds = lower...upper
         }

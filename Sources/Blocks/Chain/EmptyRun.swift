@@ -45,7 +45,7 @@ extension ChainHead {
 
     /// The header of the block of its run at `height`. Unlike that of a sealed block, its extra data is empty.
     ///
-    /// - Parameter rules: Without them, the excess blob gas is left at zero.
+    /// - Parameter rules: Without them, the excess blob gas is left at zero, and the slot at the sealed block's.
     public func derivedHeader(at height: Height, under rules: ChainRules? = nil) -> Header {
         precondition(header.number < height && height <= self.height, "the height is in the run")
         // The values of a genesis would be the hash of its rules.
@@ -57,7 +57,7 @@ extension ChainHead {
             extraData: [], prevRandao: isAfterGenesis ? .zero : header.prevRandao, baseFeePerGas: header.baseFeePerGas,
             excessBlobGas: rules?.excessBlobGas(after: header, runLength: height - header.number - 1) ?? 0,
             blockAccessListHash: header.blockAccessListHash == nil ? nil : BlockAccessList.empty.ethereumHash,
-            slotNumber: header.slotNumber)
+            slotNumber: rules?.slotNumber(at: height) ?? header.slotNumber)
         derived.form = header.form
         return derived
     }

@@ -74,8 +74,10 @@ extension ChainRules {
     }
 
     /// What SLOTNUM returns and a header has from Amsterdam on (EIP-7843). There is no beacon chain, so it stays zero,
-    /// as in anvil.
-    public var slotNumber: UInt64? { hardfork < .amsterdam ? nil : 0 }
+    /// as in anvil, unless the chain continues the slots of an origin.
+    public func slotNumber(at height: Height) -> UInt64? {
+        hardfork < .amsterdam ? nil : start?.slotOffset.map { height &+ $0 } ?? 0
+    }
 
     /// The `blockAccessListHash` of a block that executes nothing. Nil before Amsterdam.
     public var emptyAccessListHash: Hash32? { hardfork < .amsterdam ? nil : BlockAccessList.empty.ethereumHash }

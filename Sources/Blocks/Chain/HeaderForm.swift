@@ -62,7 +62,7 @@ extension Header {
         header.form = rules.headerForm
         header.difficulty = rules.difficulty(prevRandao: prevRandao)
         header.blockAccessListHash = rules.emptyAccessListHash
-        header.slotNumber = rules.slotNumber
+        header.slotNumber = rules.slotNumber(at: number)
         return header
     }
 }

@@ -113,7 +113,7 @@ public struct EthereumHeader: Hashable, Sendable {
     package mutating func conform(to rules: ChainRules) {
         difficulty = rules.difficulty(prevRandao: prevRandao)
         blockAccessListHash = blockAccessListHash ?? rules.emptyAccessListHash
-        slotNumber = slotNumber ?? rules.slotNumber
+        slotNumber = slotNumber ?? rules.slotNumber(at: number)
         removeFields(after: rules.headerForm)
     }
 

@@ -138,7 +138,7 @@ private func checkFixedFields(
     try demand(
         "parentBeaconBlockRoot", header.parentBeaconBlockRoot, blockExtension.cheats.settings.beaconRoot ?? .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)
-    try demand("slotNumber", header.slotNumber ?? 0, rules.slotNumber ?? 0)
+    try demand("slotNumber", header.slotNumber ?? 0, rules.slotNumber(at: header.number) ?? 0)
     try demand(
         "prevRandao", header.prevRandao,
         blockExtension.cheats.settings.prevRandao ?? prevRandao(parentHash: header.parentHash, number: header.number))

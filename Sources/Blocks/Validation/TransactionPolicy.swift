@@ -101,7 +101,7 @@ extension BlockEnvironment {
             gasLimit: gasLimit, baseFeePerGas: baseFeePerGas, prevRandao: prevRandao,
             blobBaseFee: rules.blobBaseFee(excess: excessBlobGas))
         codeBytesMax = rules.codeBytesMax
-        slotNumber = rules.slotNumber ?? 0
+        slotNumber = rules.slotNumber(at: number) ?? 0
         if let inherited = rules.inheritedEnvironment {
             numberOffset = inherited.numberOffset ?? 0
             historyContract = SystemAddress.history

@@ -24,6 +24,7 @@ package struct ChainBaseline: Hashable, Sendable {
     fileprivate var baseFee: UInt256?
     fileprivate var firstBaseFee: UInt256?
     fileprivate var hardfork: Hardfork = .osaka
+    fileprivate var codeBytesMax: Int?
     fileprivate var timestamp: UInt64?
     fileprivate var children: Bool = false
     fileprivate var omitsCreate2Deployer: Bool = false
@@ -43,6 +44,7 @@ package struct ChainBaseline: Hashable, Sendable {
         fields.optional("baseFeePerGas", \.baseFee, .amount)
         fields.optional("firstBaseFee", \.firstBaseFee, .amount)
         fields.required("hardfork", \.hardfork, .keyword)
+        fields.optional("codeBytesMax", \.codeBytesMax, .codeSize)
         fields.optional("timestamp", \.timestamp, .quantity)
         fields.required("children", \.children, .bool)
         fields.required("omitsCreate2Deployer", \.omitsCreate2Deployer, .bool)
@@ -81,7 +83,8 @@ extension TestnetManifest {
             ?? ChainBaseline(
                 chainID: self.chainID, gasLimit: self.gasLimit, baseFee: self.baseFeePerGas,
                 firstBaseFee: continuation.start.baseFee,
-                hardfork: self.hardfork, timestamp: self.timestamp, children: self.children,
+                hardfork: self.hardfork, codeBytesMax: self.codeBytesMax, timestamp: self.timestamp,
+                children: self.children,
                 omitsCreate2Deployer: omitsCreate2Deployer,
                 chosen: [key(\.chainID), key(\.gasLimit), key(\.baseFeePerGas), key(\.hardfork)].compactMap(\.self),
                 allowsBlobs: document[SettingTable.key(\.features)]?[BlobRules.featureName] != false,
@@ -102,6 +105,7 @@ extension TestnetManifest {
         restore(\.baseFeePerGas, baseline.baseFee)
         restore(\.hardfork, baseline.hardfork)
         self.blobSchedule = baseline.blobSchedule
+        self.codeBytesMax = baseline.codeBytesMax
         (self.timestamp, self.children, omitsCreate2Deployer) = (
             baseline.timestamp, baseline.children, baseline.omitsCreate2Deployer
         )
@@ -143,6 +147,8 @@ extension TestnetManifest {
     private mutating func follow(_ header: EthereumHeader, gasLimit: Gas, takesFees: Bool) {
         if !isChosen(\.gasLimit), Self.gasLimits.contains(gasLimit) { self.gasLimit = gasLimit }
         allowCallsOfBlockSize()
+        // A development node has the slot 0 in every block.
+        if let slot = header.slotNumber, slot > 0 { continuation.start.slotOffset = slot &- header.number }
         guard takesFees else { return }
         let staysZero: Bool = self.tool == .anvil && header.baseFeePerGas == 0
         self.baseFeePerGas = header.baseFee
@@ -161,6 +167,7 @@ extension TestnetManifest {
     package var continuationEntries: [FeatureEntry] {
         var start: ChainStart = continuation.start
         if isWithoutFees { start.baseFee = nil }
+        if self.hardfork < .amsterdam { start.slotOffset = nil }
         if let bounds = emulation.profile.baseFeeBounds, !isWithoutFees, self.parent == nil {
             start.baseFeeBounds = min(bounds.lowerBound, initialBaseFee)...max(bounds.upperBound, initialBaseFee)
         }

@@ -317,7 +317,7 @@ class Providers(WithForks):
     def test_a_block_with_unsupported_rules_needs_a_chosen_hardfork(self):
         early = {"eth_chainId": "0x1", "header": {"timestamp": hex(1_500_000_000)}}
         for changes, reason in [
-                (early, "unsupported hardfork homestead"), ({"header": {"slotNumber": "0x1"}}, "unsupported hardfork amsterdam"),
+                (early, "unsupported hardfork homestead"),
                 ({"header": {"tideRoot": word(7), "gasUsed": "0x1"}}, "tideRoot"),
                 ({"anvil_nodeInfo": {"hardFork": "Byzantium"}}, "unsupported hardfork byzantium")]:
             done = run("anvil", *ONE_NODE, "-f", provider(self.addCleanup, **changes).url, check=False)
@@ -330,14 +330,13 @@ class Providers(WithForks):
         # The known fields do not give the hash of a block in a run either.
         self.assertEqual(self.fork(header={"runEnd": hex(PIN), "gasUsed": "0x1"})("anvil_nodeInfo")["hardFork"], "Osaka")
 
-    def test_the_schedule_of_a_public_chain_ends_with_its_last_osaka_block(self):
-        amsterdam, sepolia = 1_791_294_816, {"methods": BASIC, "eth_chainId": hex(11_155_111), "web3_clientVersion": "Geth"}
-        self.assertEqual(self.fork(header={"timestamp": hex(amsterdam - 12)}, **sepolia)("anvil_nodeInfo")["hardFork"], "Osaka")
-        later = {"timestamp": hex(amsterdam)}
-        done = run("anvil", *ONE_NODE, "--no-storage-caching", "-f", provider(self.addCleanup, header=later, **sepolia).url, check=False)
-        self.assertEqual((done.returncode, "amsterdam" in done.stderr), (1, True), done.stderr)
+    def test_the_schedule_of_a_public_chain_decides_on_amsterdam(self):
+        for chain, activation in (1, 1_800_974_423), (560_048, 1_797_361_944), (11_155_111, 1_791_294_816):
+            public, later = {"methods": BASIC, "eth_chainId": hex(chain), "web3_clientVersion": "Geth"}, {"timestamp": hex(activation)}
+            self.assertEqual(self.fork(header=later, **public)("anvil_nodeInfo")["hardFork"], "Amsterdam")
+        self.assertEqual(self.fork(header={"timestamp": hex(activation - 12)}, **public)("anvil_nodeInfo")["hardFork"], "Osaka")
         # A development node with that chain's id keeps its own hardfork.
-        self.assertEqual(self.fork(header=later, eth_chainId=sepolia["eth_chainId"])("anvil_nodeInfo")["hardFork"], "Osaka")
+        self.assertEqual(self.fork(header=later, eth_chainId=hex(chain))("anvil_nodeInfo")["hardFork"], "Osaka")
 
     def test_zksync_is_refused_whatever_the_forks_own_id(self):
         for chain in (300, 324):

@@ -91,7 +91,7 @@ public struct ChainProfile: Sendable {
 
     /// The slot of a block that is made up to follow `parent`. Nil before Amsterdam (EIP-7843).
     func slotNumber(of header: EthereumHeader, after parent: EthereumHeader) -> UInt64? {
-        if case .own(let chain) = rules { return chain.rules.slotNumber }
+        if case .own(let chain) = rules { return chain.rules.slotNumber(at: header.number) }
         return fork(of: header) < .amsterdam ? nil : parent.slotNumber.map { $0 &+ 1 } ?? 0
     }
 

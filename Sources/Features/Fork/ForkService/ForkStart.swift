@@ -32,7 +32,9 @@ extension TestnetManifest {
         (settings.blockNumber, settings.transactionHash) = (
             target.map { Int64($0.parent.number) } ?? settings.blockNumber, nil
         )
-        let (block, fetcher, warning) = try await PinnedBlock.find(&settings, network: network)
+        let (found, fetcher, warning) = try await PinnedBlock.find(&settings, network: network)
+        var block: PinnedBlock = found
+        block.replayed = target?.block
         if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
             throw OriginUnavailable(problem)
         }
@@ -61,8 +63,7 @@ extension TestnetManifest {
             pinned.keyAccounts = try await fetcher.keyAccounts(of: owners.sorted())
         }
         var manifest: TestnetManifest = self
-        manifest.continueOrigin(
-            after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork ?? block.development.hardfork)
+        manifest.continueOrigin(after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork)
         if let deployer, try account(deployer)?.hasCode == true { manifest.omitsCreate2Deployer = true }
         pinned.notes =
             [
@@ -78,9 +79,9 @@ extension TestnetManifest {
         manifest.continuation.originBlobs = block.nextBlobs
         try target?.remember(in: [fetcher.cache, OriginCache.Place(settings, network: network).openIndex()])
         if pinned.origin.hasAccountKeys { try await target?.fetchKlaytnTransactions(by: fetcher) }
-        if let found = try target?.prefix(after: pinned.origin, for: &manifest) {
-            pinned.prefix = found.prefix
-            pinned.warnings += found.warnings
+        if let replay = try target?.prefix(after: pinned.origin, for: &manifest) {
+            pinned.prefix = replay.prefix
+            pinned.warnings += replay.warnings
         }
         (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen(\.hardfork))
         settings.replayedTransaction = nil
@@ -109,6 +110,11 @@ extension TestnetManifest {
         if let later = block.nextUnsupportedRules, !isChosen(\.hardfork) {
             warnings.append("after block \(block.pin.number), \(later), but the fork keeps the rules of that block")
         }
+        if let seconds = block.secondsUntilAmsterdam, !isChosen(\.hardfork) {
+            warnings.append(
+                "the origin activates amsterdam \(seconds.counted("second")) after block \(block.pin.number), but the fork "
+                    + "stays on osaka: to change that, pass --hardfork amsterdam")
+        }
         if let asked = self.timestamp, asked < block.timestamp {
             warnings.append(
                 "the timestamp \(asked) is before the pinned block, so the clock starts at \(block.timestamp)")
@@ -133,12 +139,15 @@ extension TestnetManifest {
 }
 
 extension PinnedBlock {
-    /// A header with the fields from which the next block's time, gas limit and base fee follow.
+    /// A header with the fields from which the next block's time, gas limit, base fee and slot follow.
     fileprivate var feeHeader: EthereumHeader {
         var header: EthereumHeader = .init(
             parentHash: .zero, stateRoot: .zero, number: pin.number, gasLimit: fields["gasLimit"]?.word?.asUInt64 ?? 0,
             timestamp: timestamp, baseFeePerGas: fields["baseFeePerGas"]?.word)
         header.gasUsed = fields["gasUsed"]?.word?.asUInt64 ?? 0
+        // The slots before a replayed block may be empty.
+        let replayedSlot: UInt64? = replayed?["slotNumber"]?.word?.asUInt64
+        header.slotNumber = replayedSlot.map { max($0, 1) - 1 } ?? fields["slotNumber"]?.word?.asUInt64
         return header
     }
 }

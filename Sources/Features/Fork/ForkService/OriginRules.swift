@@ -8,6 +8,8 @@ import Primitives
 // What is known of the origin's own rules. A fork always runs Ethereum's.
 extension PinnedBlock {
     private static let slotSeconds: UInt64 = 12
+    /// One epoch. Slots may be empty, so the next block can be more than a slot away.
+    private static let blockGapSecondsMax: UInt64 = 32 * slotSeconds
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
     /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
     private static let optimismChains: Set<UInt64> = [
@@ -22,16 +24,41 @@ extension PinnedBlock {
     var nextPhase: EthereumRules.Phase? { schedule?.phase(at: pin.number + 1, time: timestamp + Self.slotSeconds) }
 
     /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
+    ///
+    /// Amsterdam changes the gas of most transactions, so a fork of the last Osaka block does not take it.
     var hardfork: Hardfork? {
-        nextPhase.map { phase in Fork.allCases.filter { $0 <= phase.fork }.compactMap(Hardfork.init).last ?? .istanbul }
+        guard !isAmsterdam else { return .amsterdam }
+        guard let fork = nextPhase?.fork else { return development.hardfork }
+        return Fork.allCases.filter { $0 <= min(fork, .osaka) }.compactMap(Hardfork.init).last ?? .istanbul
+    }
+
+    /// Whether the replayed block, or else this one, has the rules of Amsterdam.
+    private var isAmsterdam: Bool {
+        if let reported = development.hardfork { return reported >= .amsterdam }
+        let header: JSONValue = replayed ?? fields
+        if TimedHardfork(shownBy: header)?.fork == .amsterdam { return true }
+        guard let start = amsterdamTime, let time = header["timestamp"]?.word?.asUInt64 else { return false }
+        return time >= start
+    }
+
+    /// Nil if the schedule lacks Amsterdam, and for a development node, which keeps its hardfork.
+    private var amsterdamTime: UInt64? {
+        isDevelopmentNode ? nil : schedule?.phases.first { $0.fork >= .amsterdam }?.activation
+    }
+
+    /// Set if the fork stays on Osaka although this may be the origin's last Osaka block.
+    var secondsUntilAmsterdam: UInt64? {
+        guard !isAmsterdam, let start = amsterdamTime, start > timestamp else { return nil }
+        return start - timestamp <= Self.blockGapSecondsMax ? start - timestamp : nil
     }
 
     /// Why a fork cannot continue this block under the origin's rules. Nil if nothing is known against that.
     var unsupportedRules: UnknownRules? {
         if let name = development.unsupportedHardfork { return .hardfork(name) }
         // A header shows its hardfork on every chain.
-        let shown: TimedHardfork? = TimedHardfork.all.last { $0.headerFields.contains { fields[$0]?.isNull == false } }
-        if let shown, Hardfork(rawValue: shown.name) == nil { return .hardfork(shown.name) }
+        if let shown = TimedHardfork(shownBy: fields), Hardfork(rawValue: shown.name) == nil {
+            return .hardfork(shown.name)
+        }
         // Other chains have fields of their own. A later hardfork of Ethereum would also have all of Prague's.
         let mayBeLater: Bool = schedule != nil || fields["requestsHash"]?.word != nil
         let field: String? = mayBeLater ? EthereumHeader.unknownField(in: fields) : nil
@@ -86,5 +113,15 @@ extension PinnedBlock {
             ),
         ]
         return found.filter(\.0).map(\.1)
+    }
+}
+
+extension TimedHardfork {
+    /// The latest hardfork of which the header has a field.
+    fileprivate init?(shownBy header: JSONValue) {
+        guard let found = Self.all.last(where: { $0.headerFields.contains { header[$0]?.isNull == false } }) else {
+            return nil
+        }
+        self = found
     }
 }

@@ -27,7 +27,7 @@ extension PinnedBlock {
     /// Nil if the origin has no blob market.
     var nextBlobs: OriginBlobs? {
         let guessed: Hardfork = fields["requestsHash"]?.word == nil ? .cancun : .prague
-        let rules: Hardfork = hardfork ?? development.hardfork ?? guessed
+        let rules: Hardfork = hardfork ?? guessed
         guard let excess = fields["excessBlobGas"]?.word?.asUInt64 else { return nil }
         let scheduled: BlobSchedule? = rules >= .cancun ? nextPhase?.blobs : nil
         let blobs: BlobRules = .init(

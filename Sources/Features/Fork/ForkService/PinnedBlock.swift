@@ -16,6 +16,8 @@ struct PinnedBlock: Sendable {
     /// In Unix seconds.
     let timestamp: UInt64
     var development: DevelopmentOrigin = .init()
+    /// The next block, if the fork replays it.
+    var replayed: JSONValue?
 
     var isAnvil: Bool { clientVersion.hasPrefix("anvil") }
     var isDevelopmentNode: Bool {

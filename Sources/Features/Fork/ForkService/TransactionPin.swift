@@ -11,7 +11,7 @@ import Validation
 struct TransactionPin {
     let parent: Origin.Pin
     private let hash: Hash32
-    private let block: JSONValue
+    let block: JSONValue
     /// The transaction's own, followed by those of the earlier ones. A cache of an earlier release has only the first.
     private let receipts: [JSONValue]
     private let isFetched: Bool

@@ -138,6 +138,10 @@ package struct GenesisReplacement: Sendable {
         (rules.chainID, rules.canHaveChildren, rules.hasFixedBaseFee) = (
             manifest.chainID, manifest.acceptsChildren, manifest.isWithoutFees
         )
+        // The baseline of an earlier release lacks a chosen limit.
+        if manifest.codeBytesMax == nil, rules.codeBytesMax == old.rules.hardfork.codeBytesMax {
+            rules.codeBytesMax = manifest.hardfork.codeBytesMax
+        }
         if rules.transactionGasMax >= old.gasLimit {
             rules.transactionGasMax = max(
                 rules.transactionGasMax, min(manifest.gasLimit, TestnetManifest.transactionGasMax))
