@@ -64,9 +64,7 @@ public struct TransactionRules: Sendable {
         do throws(TransactionError) {
             try check(transaction)
             let sender: Address = try signer(of: transaction, known: known)
-            if block.fork >= .amsterdam, policy.mint(of: transaction) == nil {
-                try checkIntrinsicGas(of: transaction, from: sender)
-            }
+            try checkSenderGas(of: transaction, from: sender)
             return sender
         } catch {
             throw BlockFault(error, of: transaction, at: index, under: policy)
@@ -113,7 +111,13 @@ public struct TransactionRules: Sendable {
     /// Checks everything but the signature of a transaction whose sender is known.
     public func check(_ transaction: Transaction, from sender: Address) throws(TransactionError) {
         try check(transaction)
-        if block.fork >= .amsterdam { try checkIntrinsicGas(of: transaction, from: sender) }
+        try checkSenderGas(of: transaction, from: sender)
+    }
+
+    /// From Amsterdam on, the intrinsic gas depends on the sender.
+    private func checkSenderGas(of transaction: Transaction, from sender: Address) throws(TransactionError) {
+        guard block.fork >= .amsterdam, policy.mint(of: transaction) == nil else { return }
+        try checkIntrinsicGas(of: transaction, from: sender)
     }
 
     /// Others there is no way to run.
