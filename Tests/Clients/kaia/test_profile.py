@@ -62,6 +62,10 @@ class AnyNetwork(Case):
         cls.network = start(cls.enterClassContext)
         cls.rpc = cls.network.rpc
 
+    def test_a_reverted_call_has_only_geths_fields(self):
+        trace = self.rpc("debug_traceCall", {"from": DEV0, "input": "0x5f5ffd"}, "latest", {"tracer": "callTracer"})
+        self.assertEqual((trace["error"], "reverted" in trace), ("execution reverted", False))
+
     def test_only_kaias_names_take_integers(self):
         self.check_integers(self.rpc)
         self.assertEqual(self.rpc("istanbul_getValidators", 1), self.rpc("klay_getCouncil", "0x1"))
@@ -102,6 +106,18 @@ class LikeKaia(Case):
     @classmethod
     def setUpClass(cls):
         cls.rpc = start(cls.enterClassContext, "--like", "kaia").rpc
+
+    def test_a_reverted_call_names_its_contract_and_message(self):
+        def trace(**call):
+            return self.rpc("debug_traceCall", {"from": DEV0, **call}, "latest", {"tracer": "callTracer", "stateOverrides": overrides})
+
+        # The stranger reverts with its input. The other contract calls it without input, and succeeds.
+        overrides = {STRANGER: {"code": "0x365f5f37365ffd"}, DEV1: {"code": f"0x5f5f5f5f5f73{STRANGER[2:]}5af1"}}
+        error = f"0x08c379a0{32:064x}{2:064x}{b'no'.hex():0<64}"
+        self.assertEqual(trace(to=STRANGER, input=error)["reverted"], {"contract": STRANGER, "message": "no"})
+        outer = trace(to=DEV1)
+        self.assertEqual([call.get("reverted") for call in (outer, *outer["calls"])], [None, {"contract": STRANGER}])
+        self.assertEqual([trace(input=code).get("reverted") for code in ("0x5f5ffd", "0xfe")], [{}, None])
 
     def test_the_base_fee_stays_at_the_minimum(self):
         self.rpc("anvil_mine", 10_000)

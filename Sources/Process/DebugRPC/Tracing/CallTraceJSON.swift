@@ -11,16 +11,17 @@ extension JSONWriter {
     ///   - gas: The limit of the transaction, of which the outermost call was given what the start left.
     ///   - gasUsed: By the transaction.
     ///   - conduct: What each call did itself; nil: nobody asked.
+    ///   - asKaia: Whether a reverted call also has Kaia's field `reverted`.
     mutating func outermostCall(
-        _ call: CallTracer.Call, gas: Gas, gasUsed: Gas, _ conduct: ConductReport? = nil
+        _ call: CallTracer.Call, gas: Gas, gasUsed: Gas, _ conduct: ConductReport? = nil, asKaia: Bool = false
     ) throws(RPCError) {
         var conduct = conduct
-        try self.call(call, gas: gas, gasUsed: gasUsed, &conduct)
+        try self.call(call, gas: gas, gasUsed: gasUsed, &conduct, asKaia: asKaia)
     }
 
     /// Calls nest at most as deep as the machine lets them: 1,024.
     private mutating func call(
-        _ call: CallTracer.Call, gas: Gas, gasUsed: Gas, _ conduct: inout ConductReport?
+        _ call: CallTracer.Call, gas: Gas, gasUsed: Gas, _ conduct: inout ConductReport?, asKaia: Bool
     ) throws(RPCError) {
         beginObject()
         name("from")
@@ -37,12 +38,13 @@ extension JSONWriter {
         name("input")
         hex(call.input)
         outcome(of: call)
+        if asKaia, call.status == .reverted { kaiaRevert(of: call) }
         conduct?.write(call, to: &self)
         if !call.calls.isEmpty {
             name("calls")
             beginArray()
             for inner in call.calls {
-                try self.call(inner, gas: inner.gas, gasUsed: inner.gasUsed, &conduct)
+                try self.call(inner, gas: inner.gas, gasUsed: inner.gasUsed, &conduct, asKaia: asKaia)
                 try checkSize()
             }
             endArray()
@@ -82,6 +84,20 @@ extension JSONWriter {
             name("output")
             hex(call.output)
         }
+    }
+
+    private mutating func kaiaRevert(of call: CallTracer.Call) {
+        name("reverted")
+        beginObject()
+        if !call.isCreation {
+            name("contract")
+            hex(call.to)
+        }
+        if let message = call.revertReason?.description, !message.isEmpty {
+            name("message")
+            string(message)
+        }
+        endObject()
     }
 
     private mutating func log(_ log: CallTracer.Log) {

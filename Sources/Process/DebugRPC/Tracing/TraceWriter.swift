@@ -17,7 +17,7 @@ extension TraceStage {
             return try writeOpcodes(message, wanted, options, limits, to: &writer)
         }
         let (group, run) = try watch(message, by: options.watcher.all, limits, for: options.timeout)
-        try write(options.watcher, group, message, run, limits, to: &writer)
+        try write(options.watcher, group, message, run, limits, as: options.tool, to: &writer)
     }
 
     /// Runs `message`; its outermost call with all that it led to.
@@ -53,12 +53,13 @@ extension TraceStage {
 
     private mutating func write(
         _ watcher: TraceOptions.Watcher, _ group: TracerGroup, _ message: TracedMessage, _ run: TracedRun,
-        _ limits: RPCLimits, to writer: inout JSONWriter
+        _ limits: RPCLimits, as tool: ToolProfile, to writer: inout JSONWriter
     ) throws(RPCError) {
         switch watcher {
         case .calls:
             let outermost = try group.calls.outermostCall(limits)
-            try writer.outermostCall(outermost, gas: message.transaction.gasLimit, gasUsed: run.outcome.gasUsed)
+            try writer.outermostCall(
+                outermost, gas: message.transaction.gasLimit, gasUsed: run.outcome.gasUsed, asKaia: tool.tool == .kaia)
         case .flatCalls(let wanted):
             try FlatCallTrace(message, wanted, gasUsed: run.outcome.gasUsed)
                 .write(group.flatCalls.outermostCall(limits), to: &writer)
@@ -86,7 +87,7 @@ extension TraceStage {
             writer.beginObject()
             for tracer in tracers {
                 writer.name(text: tracer.name)
-                try write(tracer.watcher, group, message, run, limits, to: &writer)
+                try write(tracer.watcher, group, message, run, limits, as: tool, to: &writer)
                 try writer.checkSize()
             }
             writer.endObject()
