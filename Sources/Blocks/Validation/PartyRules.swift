@@ -137,10 +137,12 @@ extension Journal: PartyReader {
 
 extension StoredKey {
     /// What it is after a transaction of its account: the same, unless that is an update which it allows.
-    public func after(_ transaction: Transaction) -> StoredKey {
+    ///
+    /// - Parameter removesRoles: Whether the chain has the `roleRemoval` amendment.
+    public func after(_ transaction: Transaction, removesRoles: Bool) -> StoredKey {
         guard let fields = transaction.klaytn?.fields, fields.type.purpose == .accountUpdate,
             let new = try? key.updated(to: fields.key)
         else { return self }
-        return StoredKey(new)
+        return StoredKey(removesRoles ? new.limited(toRolesOf: fields.key) : new)
     }
 }

@@ -21,6 +21,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     public var takesKlaytn: Bool = false
     /// Whether the sender and the fee payer of those types may be impersonated.
     public var takesKlaytnClaims: Bool = false
+    /// Whether an update of an account key removes the roles that it leaves out.
+    var removesRoles: Bool = false
     /// Nil unless the chain is a shard.
     public var shard: ShardIdentity?
     /// Whether a factory's contracts get a payee for a forced exit.
@@ -48,6 +50,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         executionGasMax = rules.hardfork < .amsterdam ? nil : min(rules.transactionGasMax, Self.ethereumGasMax)
         emptyBlobListRule = .transactionKind
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
+        removesRoles = rules.hasRoleRemoval
         allowsSendersWithCode = rules.allowsSendersWithCode
         takesDeposits = rules.hasOptimismDeposits
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }

@@ -266,7 +266,8 @@ private struct TransactionRun {
     private func updateKey<State: StateReader>(on journal: inout Journal<State>) throws(State.Failure) {
         guard transaction.klaytn?.fields.type.purpose == .accountUpdate else { return }
         let old = try journal.key(of: sender)
-        for (slot, word) in old.after(transaction).writes(for: sender, replacing: old) {
+        let new: StoredKey = old.after(transaction, removesRoles: context.policy.removesRoles)
+        for (slot, word) in new.writes(for: sender, replacing: old) {
             try journal.setStorage(SystemAddress.accountKeys, slot, to: word)
         }
     }

@@ -10,6 +10,7 @@ extension ChainFeature {
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         .rewardTokens,
+        amendment(FeatureEntry.roleRemoval.name),
         amendment(FeatureEntry.safeSlashing.name),
         amendment(FeatureEntry.servicePartners.name),
         amendment(FeatureEntry.stagedProofs.name),

@@ -82,8 +82,8 @@ struct PoolForecast: PartyReader {
     }
 
     /// Goes on behind a transaction of the sender.
-    mutating func pass(_ pooled: PooledTransaction) {
-        key = key.after(pooled.transaction)
+    mutating func pass(_ pooled: PooledTransaction, removesRoles: Bool) {
+        key = key.after(pooled.transaction, removesRoles: removesRoles)
         if let created = pooled.created { contracts.insert(created) }
     }
 

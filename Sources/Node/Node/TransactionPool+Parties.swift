@@ -13,7 +13,7 @@ extension TransactionPool {
         var forecast = PoolForecast(for: new.sender, sender, parties, offered: entry.others)
         if sender.hasPrepared {
             for earlier in sender.waiting where earlier.isPreparation && earlier.nonce < new.nonce {
-                forecast.pass(earlier)
+                forecast.pass(earlier, removesRoles: removesRoles)
             }
         }
         if let breach = forecast.breach(by: new.transaction, from: new.sender) { throw .breach(breach) }
@@ -62,7 +62,7 @@ extension TransactionPool {
             let isCovered =
                 transaction.feePayer.map { pooled.promise(of: $0) <= forecast.state(of: $0).balance } ?? true
             guard isCovered, forecast.breach(by: transaction, from: address) == nil else { return true }
-            forecast.pass(pooled)
+            forecast.pass(pooled, removesRoles: removesRoles)
             return false
         }
     }

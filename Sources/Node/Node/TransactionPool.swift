@@ -36,11 +36,13 @@ public struct TransactionPool: Sendable {
     private var orderCount = 0
     private let takesOrders: Bool
     private let takesKlaytn: Bool
+    let removesRoles: Bool
     private let allowsSendersWithCode: Bool
 
     public init(rules: ChainRules, limits: PoolLimits = PoolLimits()) {
         self.rules = TransactionRules(rules)
         (takesOrders, takesKlaytn) = (rules.isForDevelopment, rules.hasKlaytnTransactions)
+        removesRoles = rules.hasRoleRemoval
         (self.limits, allowsSendersWithCode) = (limits, rules.allowsSendersWithCode)
     }
 

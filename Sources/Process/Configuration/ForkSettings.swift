@@ -125,6 +125,8 @@ public struct PinnedFork: Hashable, Sendable {
     package var nonces: [Address: UInt64] = [:]
     /// The contract that stores account keys, with those that the accounts of `alloc` have on the origin. Empty without any.
     package var keyAccounts: [GenesisAccount] = []
+    /// Whether the origin is Kaia before its Permissionless hardfork, so that the fork lacks the `roleRemoval` amendment.
+    package var keepsRoles: Bool = false
     /// For the user: what was pinned, and what differs from the origin.
     package var notes: [String] = []
     package var warnings: [String] = []

@@ -67,6 +67,21 @@ struct `The key of an account` {
         for signer in [0, 4] { #expect(try chain.brokenRule(update(.legacy, by: [signer])) == .senderKey) }
     }
 
+    /// The cases of `TestAccountKeyRoleBased_UpdateLength` in Kaia 3.0.1. 0 is the nil key.
+    @Test(arguments: [
+        (false, [1, 2, 3], [4], [4, 2, 3]), (true, [1, 2, 3], [4], [4]), (true, [1, 2, 3], [4, 0, 0], [4, 2, 3]),
+        (false, [1], [4, 2, 3], [4, 2, 3]), (true, [1], [4, 2, 3], [4, 2, 3]),
+    ])
+    mutating func `loses omitted roles only with the amendment`(isAmended: Bool, old: [Int], new: [Int], result: [Int])
+        throws
+    {
+        chain = try SampleChain.withKlaytn(removesRoles: isAmended)
+        try chain.grow([update(.roles(old.map(key)))])
+        try chain.grow([update(.roles(new.map { $0 == 0 ? .unchanged : key($0) }), by: [old.count > 1 ? 2 : 1])])
+        #expect(try stored() == .roles(result.map(key)))
+        #expect(try chain.brokenRule(update(.legacy, by: [2])) == (result.count > 1 ? nil : .senderKey))
+    }
+
     @Test
     mutating func `leaves nothing behind when it is the legacy one again`() throws {
         let heaviest = KlaytnKey.multisig(

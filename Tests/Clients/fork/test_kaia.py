@@ -46,14 +46,15 @@ def send(rpc, transaction):
 
 
 class Kaia:
-    """Serves one of Kaia's two namespaces. `replaced` has answers by the method's name without its namespace."""
+    """Serves one of Kaia's two namespaces. `replaced` has answers by the method's name, with or without its namespace."""
 
     def __init__(self, node):
         self.node, self.hidden, self.replaced = node, "kaia", {"clientVersion": {"result": "Klaytn/v2.0.0"}}
 
     def answer(self, method, *parameters):
         namespace, name = method.split("_", 1)
-        answer = MISSING if namespace == self.hidden or name == "metadata" else self.replaced.get(name) or self.node.answer(method, *parameters)
+        replaced = self.replaced.get(method) or self.replaced.get(name)
+        answer = MISSING if namespace == self.hidden or name == "metadata" else replaced or self.node.answer(method, *parameters)
         if method.startswith("eth_getBlockBy") and answer.get("result"):
             answer["result"] |= {"difficulty": "0x1", "extraData": "0x", "mixHash": word(7)}
         return answer
@@ -109,6 +110,25 @@ class KaiaOrigin(WithCache):
         # The origin answers null for an account that it does not have.
         rpc("anvil_setBalance", NEW.public_key.to_address(), hex(KLAY))
         self.assertEqual(rpc("klay_getAccountKey", NEW.public_key.to_address(), "latest"), klaytn.LEGACY)
+
+    def test_an_update_removes_roles_if_the_origins_next_block_would(self):
+        def remaining(*options):
+            rpc = self.fork("--chain-id", str(CHAIN), *options)
+            self.assertTrue(send(rpc, update(2, NEW, klaytn.roles(klaytn.public(OLD.public_key)))))
+            return len(rpc("klay_getAccountKey", ALICE, "latest")["key"])
+
+        pinned = self.origin("klay_getBlockByNumber", "0x3", False)
+        for number, (answers, count) in enumerate([
+            ({"getChainConfig": {"result": {"permissionlessCompatibleBlock": 5}}}, 3),
+            ({"getChainConfig": {"result": {"permissionlessCompatibleBlock": 4}}}, 1),
+            ({"getChainConfig": MISSING}, 3),
+            ({"klay_getBlockByNumber": {"result": pinned | {"vrank": "0x"}}}, 1),
+        ]):
+            self.kaia.replaced |= answers
+            with mock.patch.dict(os.environ, FIRETOWER_CACHE=str(self.folder / f"cache{number}")):
+                self.assertEqual(remaining(), count, answers)
+                if number == 1:
+                    self.assertEqual(remaining("--offline"), count)
 
     def test_a_service_chain_is_recognized_without_its_name_and_without_klay(self):
         self.kaia.hidden, self.kaia.replaced = "klay", {"clientVersion": MISSING}

@@ -14,8 +14,8 @@ private final class Stage {
     var pool: TransactionPool
     private var late = LateChanges()
 
-    init(_ limits: PoolLimits = PoolLimits()) throws {
-        chain = try SampleChain.withKlaytn()
+    init(_ limits: PoolLimits = PoolLimits(), removesRoles: Bool = false) throws {
+        chain = try SampleChain.withKlaytn(removesRoles: removesRoles)
         pool = TransactionPool(rules: chain.rules, limits: limits)
     }
 
@@ -74,6 +74,18 @@ struct `A pool with Klaytn's transactions` {
         #expect(try stage.offer(stage.costing(500, from: 0)) == "taken", "what it replaces counts no more")
         #expect(try stage.seal(stage.candidates) == 3)
         #expect(stage.pool.parties[stage.chain.accountKeys[9].address] == nil)
+    }
+
+    @Test(arguments: [false, true])
+    func `foresees the roles that a pending update removes`(removesRoles: Bool) throws {
+        let stage = try Stage(removesRoles: removesRoles)
+        let keys: [KlaytnKey] = (1...3).map { .publicKey(stage.chain.publicKey($0)) }
+        try stage.seal([stage.chain.candidate(stage.chain.klaytn(.accountUpdate, key: .roles(keys)))])
+        #expect(try stage.offer(stage.chain.klaytn(.accountUpdate, key: .roles([keys[0]])), by: [2]) == "taken")
+        let next = try stage.chain.klaytn(.accountUpdate, key: .legacy, nonce: 2)
+        #expect(try stage.offer(next, by: [removesRoles ? 2 : 1]) == "invalid sender")
+        #expect(try stage.offer(next, by: [removesRoles ? 1 : 2]) == "taken")
+        #expect(try stage.seal(stage.candidates) == 2)
     }
 
     @Test

@@ -9,8 +9,13 @@ extension SampleChain {
     public static let klaytnPrice: UInt256 = 2_000_000_003
 
     /// One with the sample contracts and Klaytn's transactions.
-    public static func withKlaytn(extraAccounts: [GenesisAccount] = []) throws -> SampleChain {
-        try withContracts(extraAccounts: extraAccounts) { $0.hasKlaytnTransactions = true }
+    public static func withKlaytn(extraAccounts: [GenesisAccount] = [], removesRoles: Bool = false) throws
+        -> SampleChain
+    {
+        try withContracts(extraAccounts: extraAccounts) {
+            $0.hasKlaytnTransactions = true
+            if removesRoles { $0.features.append(.roleRemoval) }
+        }
     }
 
     /// What account `from` says next, unsigned. Where the type has them, account 9 is fee payer, of 30 hundredths.

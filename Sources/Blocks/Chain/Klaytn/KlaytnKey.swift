@@ -109,6 +109,12 @@ public enum KlaytnKey: Hashable, Sendable {
         }
         return .roles(keys)
     }
+
+    /// The same key without the roles that `update` leaves out.
+    package func limited(toRolesOf update: KlaytnKey) -> KlaytnKey {
+        guard case .roles(let keys) = self, case .roles(let named) = update else { return self }
+        return .roles(Array(keys.prefix(named.count)))
+    }
 }
 
 extension [KlaytnKey.Weighted] {

@@ -58,6 +58,7 @@ extension TestnetManifest {
                 chainID: block.chainID, pin: block.pin, stateRoot: block.fields["stateRoot"]?.word?.hash ?? .zero,
                 timestamp: block.timestamp, signer: signer.address, kind: kind), key: signer.secret)
         for address in accounts { pinned.nonces[address] = try account(address)?.nonce }
+        if kind == .kaia { pinned.keepsRoles = try !block.isNextPermissionless(accordingTo: fetcher.cache) }
         if pinned.origin.hasAccountKeys {
             let owners: Set<Address> = Set(self.alloc.filter(\.code.isEmpty).map(\.address)).subtracting(accounts)
             pinned.keyAccounts = try await fetcher.keyAccounts(of: owners.sorted())

@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
@@ -12,13 +13,16 @@ extension PinnedBlock {
         "Use a URL that serves klay_ or kaia_ methods, or do without account keys: pass --fork-as-ethereum, or set "
         + "fork.asEthereum in the manifest"
 
-    private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
     /// A cache has one of these records once the origin has answered `klay_getAccountKey` for its block.
     private static let (kaiaRecord, keysRecord): (String, String) = ("kaia", "account keys")
+    /// 1 if the origin has reported the Permissionless hardfork for the next block, and otherwise 0.
+    private static let permissionlessRecord: String = "permissionless"
+
+    private var kaiaSchedule: KaiaSchedule? { KaiaSchedule(publicChain: chainID) }
 
     /// Whether its software or its chain id is Kaia's.
     var namesKaia: Bool {
-        Self.kaiaChains.contains(chainID) || ["klaytn", "kaia"].contains(where: clientVersion.lowercased().hasPrefix)
+        kaiaSchedule != nil || ["klaytn", "kaia"].contains(where: clientVersion.lowercased().hasPrefix)
     }
 
     /// A service chain may hide its software. Other chains with this difficulty have their seals in extraData.
@@ -32,9 +36,39 @@ extension PinnedBlock {
         return try cache.value(keysRecord) == nil ? .ethereum : .withAccountKeys
     }
 
-    /// Asks whether the origin has account keys, unless the cache says that it does.
+    /// Whether the next block of a Kaia origin has the rules of the Permissionless hardfork.
+    func isNextPermissionless(accordingTo cache: OriginCache) throws(OriginUnavailable) -> Bool {
+        if kaiaSchedule?.isActive(.permissionless, at: pin.number + 1) == true { return true }
+        return try cache.value(Self.permissionlessRecord) == [1]
+    }
+
+    /// Asks whether the origin has account keys, and under which of Kaia's rules, unless that is known.
     func detectAccountKeys(at client: OriginClient, recordingIn cache: OriginCache) async throws(OriginUnavailable) {
-        guard try Self.originKind(in: cache) == .ethereum else { return }
+        if try Self.originKind(in: cache) == .ethereum { try await askForAccountKey(at: client, recordingIn: cache) }
+        guard try Self.originKind(in: cache) == .kaia, try !isNextPermissionless(accordingTo: cache),
+            try cache.value(Self.permissionlessRecord) == nil
+        else { return }
+        try cache.add([(Self.permissionlessRecord, [try await reportsPermissionless(client) ? 1 : 0])])
+    }
+
+    private func reportsPermissionless(_ client: OriginClient) async throws(OriginUnavailable) -> Bool {
+        let height: JSONValue = .string(pin.number.quantity)
+        let config: RawRequest = .init(KaiaMethod.klay_getChainConfig.rawValue, height)
+        if case .success(let found) = await client.askUnlessRefused(config), found.object != nil {
+            return found["permissionlessCompatibleBlock"]?.unsigned.map { $0 <= pin.number + 1 } ?? false
+        }
+        // Without the configuration, only the pinned block shows its hardfork.
+        let block: RawRequest = .init("klay_getBlockByNumber", height, false)
+        do throws(ProviderError) {
+            return try await client.ask([block])[0].get()["vrank"] != nil
+        } catch {
+            throw client.failure(block.method, error)
+        }
+    }
+
+    private func askForAccountKey(at client: OriginClient, recordingIn cache: OriginCache)
+        async throws(OriginUnavailable)
+    {
         // At the latest block, no error can come from lag or pruning.
         let request: RawRequest = .init(KaiaMethod.klay_getAccountKey.rawValue, .string(Address.zero.hex), "latest")
         switch resemblesKaia ? await client.ask([request])[0] : await client.askUnlessRefused(request) {

@@ -56,6 +56,8 @@ extension TestnetManifest {
         case BlobRules.featureName: false
         case FeatureEntry.exactHeaders.name: self.hardfork.needsExactHeaders
         case FeatureEntry.overrides.name: isForDevelopment
+        // A parent needs it too, or it could not accept a child that has it.
+        case FeatureEntry.roleRemoval.name: (self.klaytnTransactions || self.children) && pinned?.keepsRoles != true
         // The others do not concern a chain that stands alone and has no economy.
         default: acceptsChildren || self.parent != nil || self.economy != nil
         }
