@@ -1,5 +1,4 @@
 import Chain
-import FaultCatalog
 import Lab
 import Scenarios
 import Testing
@@ -9,23 +8,13 @@ import Testing
 struct AmsterdamFaultTests {
     private static let own: [String] = ["wrong-state-gas", "missing-transfer-log", "wrong-access-list-hash"]
 
-    /// Those that edit a block, at their first level. One is too large for this test, and one needs processes.
-    private static func blockFaults() throws -> [Scenario] {
-        let all: [Scenario] = try ShippedFault.labScenarios()
-        return all.filter { scenario in
-            scenario.name == scenario.faultName && !["oversized-block", "invented-override"].contains(scenario.name)
-                && [.sealed, .proposal].contains(scenario.level)
-        }
-    }
-
-    @Test func `every fault of a block is detected under Amsterdam`() throws {
-        let scenarios: [Scenario] = try Self.blockFaults()
-        try #require(Set(scenarios.map(\.name)).isSuperset(of: Self.own + ["overspend", "too-much-gas"]))
-        for scenario in scenarios {
-            var run: LabRun = try .init(scenario.under(.amsterdam), hasOverrides: scenario.name == "contract-as-sender")
-            #expect(run.world.genesis.rules.hardfork == .amsterdam)
-            #expect(run.runSteps().reasons == [], "\(scenario.name)")
-        }
+    /// Beside its own, those whose inserted transactions depend on its gas. `lab --hardfork amsterdam` runs all.
+    @Test(arguments: own + ["too-little-gas", "too-much-gas", "oversized-initcode", "replaced-key"])
+    func `a fault is detected under Amsterdam`(name: String) throws {
+        let scenario: Scenario = try #require(try ShippedFault.labScenarios().first { $0.name == name })
+        var run: LabRun = try .init(scenario.under(.amsterdam))
+        #expect(run.world.genesis.rules.hardfork == .amsterdam)
+        #expect(run.runSteps().reasons == [])
     }
 
     @Test(arguments: own)
