@@ -99,6 +99,8 @@ def validator_words(validator: Validator, voter: int) -> list[int]:
 def read_rules(file: dict[str, Any]) -> Rules:
     rest = dict(file["rules"])
     split, features = rest.pop("rewardSplit"), rest.pop("features", {})
+    if "amsterdam" in features:
+        raise Unverifiable("this ranger cannot verify a chain with the hardfork amsterdam")
     rest.pop("economy", None)
     rules = Rules._make([
         number(file["chainId"]), number(rest.pop("transactionGasMax")), number(rest.pop("blockReward")),
