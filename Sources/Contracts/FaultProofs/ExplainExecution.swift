@@ -70,7 +70,7 @@ extension ExplanationDraft {
             ExplainedChange(address: $0.address, before: $0.before, after: $0.after)
         }
         let finding = BlockFinding(rule, in: block, effects, list)
-        divergence = finding.difference.map { Divergence($0, []) }
+        divergence = finding.difference.flatMap { Divergence($0, []) }
         tellOfBlock(shown, deed: finding.deed)
         // Before the last sentence, which is about malice.
         let listed = changed.count > changes.count ? "first \(changes.count) of \(changed.count.grouped) " : ""
@@ -129,7 +129,9 @@ extension BlockAccessList {
 }
 
 extension Divergence {
-    fileprivate init(_ difference: AccessDifference, _ calls: [ExplainedCall]) {
+    /// Nil for the result of a transaction, which belongs to no account.
+    fileprivate init?(_ difference: AccessDifference, _ calls: [ExplainedCall]) {
+        if case .result = difference.expected ?? difference.found { return nil }
         self.init(
             calls: calls, account: difference.address, slot: difference.slot, field: difference.fieldName,
             expected: difference.expected.value, found: difference.found.value)
