@@ -5,12 +5,16 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import rlp
+
 from python_ranger import sample
 from support.client import mined, wait_until
 from support.network import REAL_TIME, Network
 from support.paths import REPOSITORY
 
 RULES = {"hidden-mint": "stateRoot", "overspend": "balance", "wrong-storage-write": "accessListRoot"}
+# The form of a proof.
+ONE_TRANSACTION = b"\x06"
 # Blocks come only with transactions, and without the cheat code that mines on request.
 QUIET = {"blockTime": "0s", "emptyBlockPeriod": "3600s"}
 
@@ -73,13 +77,14 @@ class Collusion(unittest.TestCase):
         answers = [sample.run(network.directory, "follow", network.url, "--once")]
         seal_fault(network, "wrong-state-gas")
         [fault] = wait_until("the fault", lambda: ranger("ranger_getFaults"))
-        (network.directory / "proof").write_text(ranger("ranger_getFault", fault["id"])["proof"])
+        proof = bytes.fromhex(ranger("ranger_getFault", fault["id"])["proof"][2:])
+        (network.directory / "proof").write_bytes(proof)
         answers += [sample.run(network.directory, "follow", network.url), sample.run(network.directory, "verify", "proof")]
         self.assertEqual([(code, "amsterdam" in output) for code, output in answers], [(2, True)] * 3, answers)
         self.assertEqual((list(network.directory.glob("proofs/*")), len(ranger("ranger_getFaults"))), ([], 1))
         network.run("down")
         proven = network.json("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
-        self.assertEqual((proven["rule"], proven["transactionIndex"]), ("accessListRoot", 0))
+        self.assertEqual((proven["rule"], rlp.decode(proof)[1]), ("accessListRoot", ONE_TRANSACTION))
 
     def test_a_ranger_that_has_not_seen_the_block_accepts_the_proof(self):
         for name, rule in RULES.items():
