@@ -50,7 +50,7 @@ class HeaderHashes(unittest.TestCase):
                     self.check_fields(unsealed, hardfork)
 
     def test_a_fork_a_load_and_a_reset_keep_that(self):
-        for hardfork in ("berlin", "shanghai"):
+        for hardfork in ("berlin", "amsterdam"):
             with self.subTest(hardfork):
                 _, origin, _ = start_anvil(self.addCleanup, *ONE_NODE, "--hardfork", hardfork)
                 origin("anvil_mine", 2)
@@ -58,12 +58,12 @@ class HeaderHashes(unittest.TestCase):
                 rpc("anvil_reset", {"forking": {"jsonRpcUrl": origin.url}})
                 rpc("evm_mine")
                 self.check_blocks(rpc, hardfork, range(4))
-                origin("anvil_mine", 100)
+                origin("anvil_mine", 200)
                 dump = origin("anvil_dumpState")
                 origin("anvil_reset")
                 origin("anvil_loadState", dump)
                 origin("evm_mine")
-                self.check_blocks(origin, hardfork, [0, 1, 2, 102, 103])
+                self.check_blocks(origin, hardfork, [0, 1, 2, 202, 203])
                 self.assertIn("runEnd", block(origin, 10))
                 self.check_fields(block(origin, 10), hardfork)
             self.doCleanups()
@@ -75,3 +75,18 @@ class HeaderHashes(unittest.TestCase):
             self.assertEqual(fault["rule"], "fixedFields")
             network.run("faults", "save", fault["id"], "proof", "--bundle")
             network.run("verify-fault", "proof", "--genesis", network.folder / "genesis.json")
+
+    def test_stored_networks_keep_their_hashes_and_continue(self):
+        """Each has two blocks with a transaction, and 100 mined ones. The ranger executes them all again."""
+        for name, hardfork, last in (
+            ("exact-headers", "berlin", "0x5384711e97384fdba6ef88cc682123bff10bd14e5b925e7fa5fe405088eb32a4"),
+            ("amsterdam", "amsterdam", "0xfeedad88aa17c61272f56788393a6653de23d7b5a59aa9bee3d5b05319a54f5b"),
+        ):
+            with self.subTest(name), Network(council=1, rangers=1) as network:
+                network.replace_with_stored(name)
+                network.run("resync", "rn1")
+                network.clients[0]("eth_sendTransactionSync", {"from": DEV0, "to": STRANGER, "value": "0x1"})
+                self.assertEqual((network.wait(), network.faults()), ({}, []))
+                for rpc in network.clients:
+                    self.assertEqual(block(rpc, 103)["parentHash"], last)
+                    self.check_blocks(rpc, hardfork, [0, 1, 2, 102, 103])
