@@ -2,14 +2,13 @@
 
 import json
 import random
-import re
 import subprocess
 import unittest
+import warnings
 
 import rlp
 from eth_account import Account
 from eth_utils import keccak, to_bytes, to_checksum_address, to_hex
-from trie import HexaryTrie
 from web3 import Web3
 
 from rpc.amsterdam_programs import FACTORY, creating, leaving, paying, random_transaction, storing
@@ -18,12 +17,13 @@ from support.compiler import compile_code
 from support.constants import DEV0, DEV1, GWEI, KLAY
 from support.network import Network
 from support.paths import temporary_folder
+from support.ports import free_port
 from support.program import program_path
 
 SYSTEM = "0x" + "ff" * 19 + "fe"
 NEW_ACCOUNT, NEW_SLOT, EXECUTION_MAX = 183_600, 97_920, 2**24
-# Counts down from 1,000,000, at 26 gas a turn.
-LONG_LOOP = "620f4240" + "5b6001900380600457"
+# Uses 100,000 words of memory, which cost almost 20,000,000 gas.
+EXPENSIVE = "5f6230d40052"
 # In the order of their encoding. Numbers are marked with #.
 HEADER_FIELDS = """parentHash sha3Uncles miner stateRoot transactionsRoot receiptsRoot logsBloom #difficulty #number #gasLimit #gasUsed
     #timestamp extraData mixHash nonce #baseFeePerGas withdrawalsRoot #blobGasUsed #excessBlobGas parentBeaconBlockRoot requestsHash
@@ -70,7 +70,7 @@ class AmsterdamCase(unittest.TestCase):
     def succeeds(self, transaction, gas):
         answer = self.rpc.answer("eth_sendTransaction", transaction | {"gas": hex(gas)})
         if "error" in answer:
-            self.assertRegex(answer["error"]["message"], "intrinsic gas|floor")
+            self.assertRegex(answer["error"]["message"], "intrinsic gas|calldata costs|floor")
             return False
         return mined(self.rpc, answer["result"])["status"] == "0x1"
 
@@ -85,9 +85,23 @@ class AmsterdamCase(unittest.TestCase):
         self.assertGreater(max(estimates), EXECUTION_MAX)
 
 
-class ManyEstimates(AmsterdamCase):
+class LargeWork(AmsterdamCase):
     def test_500_estimates_succeed_and_are_within_two_percent_of_the_least(self):
         self.check_estimates(range(500))
+
+    def test_web3_deploys_and_calls_a_vyper_contract_of_more_than_24_kib(self):
+        text = "".join(random.Random(0).choices("abcdefgh", k=22_000))
+        source = f'count: public(uint256)\n@external\n@pure\ndef text() -> String[22000]:\n    return "{text}"\n'
+        source += "@external\ndef raise_count():\n    self.count += 1\n"
+        with warnings.catch_warnings(action="ignore"):  # Vyper warns about the size.
+            compiled = compile_code(source, output_formats=["abi", "bytecode"])
+        w3, options = Web3(Web3.HTTPProvider(self.network.url)), {"from": to_checksum_address(DEV0)}
+        creation = w3.eth.contract(abi=compiled["abi"], bytecode=compiled["bytecode"]).constructor().transact(options)
+        contract = w3.eth.contract(w3.eth.wait_for_transaction_receipt(creation)["contractAddress"], abi=compiled["abi"])
+        self.assertGreater(len(w3.eth.get_code(contract.address)), 24 * 1024)
+        w3.eth.wait_for_transaction_receipt(contract.functions.raise_count().transact(options))
+        self.assertEqual(contract.functions.count().call(), 1)
+        self.assertEqual(contract.functions.text().call(), text)
 
 
 class Amsterdam(AmsterdamCase):
@@ -102,7 +116,7 @@ class Amsterdam(AmsterdamCase):
             self.assertEqual(int(self.send(**transfer)["gasUsed"], 16), gas)
 
     def test_a_call_may_execute_more_than_a_transaction(self):
-        call = {"from": DEV0, "to": self.install(2, LONG_LOOP)}
+        call = {"from": DEV0, "to": self.install(2, EXPENSIVE)}
         self.assertEqual(self.rpc("eth_call", call), "0x")
         self.assertIn("error", self.rpc.answer("eth_estimateGas", call))
         for is_validated, status in ((False, "0x1"), (True, "0x0")):
@@ -160,7 +174,7 @@ class Amsterdam(AmsterdamCase):
         self.assertEqual([int(log["data"], 16) for log in receipt["logs"]], [9, 1, 8])
         self.assertEqual(events(logs(trace)), events(receipt["logs"]))
         printed = self.network.json("trace", receipt["transactionHash"])
-        self.assertEqual(json.dumps(printed).count(SYSTEM), 3)
+        self.assertEqual(json.dumps(printed).lower().count(SYSTEM), 3)
 
     def test_the_access_list_of_each_block_hashes_to_its_header(self):
         self.send(data="0x" + storing(0) + "600154" + paying(address(10)) + creating(leaving(5)) + leaving(9), value="0x1")
@@ -174,18 +188,6 @@ class Amsterdam(AmsterdamCase):
             self.assertEqual(self.rpc("eth_getBlockAccessListRaw", header["hash"]), to_hex(encoded(listed)))
         self.assertIsNone(self.rpc("eth_getBlockAccessList", "pending"))
         self.assertIsNone(self.rpc("eth_getBlockAccessList", word(1)))
-
-    def test_web3_deploys_and_calls_a_vyper_contract_of_more_than_24_kib(self):
-        text = "".join(random.Random(0).choices("abcdefgh", k=25_000))
-        source = f'TEXT: immutable(String[25000])\ncount: public(uint256)\n@deploy\ndef __init__():\n    TEXT = "{text}"\n'
-        source += "@external\ndef raise_count():\n    self.count += len(TEXT)\n"
-        compiled = compile_code(source, output_formats=["abi", "bytecode"])
-        w3, options = Web3(Web3.HTTPProvider(self.network.url)), {"from": to_checksum_address(DEV0)}
-        creation = w3.eth.contract(abi=compiled["abi"], bytecode=compiled["bytecode"]).constructor().transact(options)
-        contract = w3.eth.contract(w3.eth.wait_for_transaction_receipt(creation)["contractAddress"], abi=compiled["abi"])
-        self.assertGreater(len(w3.eth.get_code(contract.address)), 24 * 1024)
-        w3.eth.wait_for_transaction_receipt(contract.functions.raise_count().transact(options))
-        self.assertEqual(contract.functions.count().call(), len(text))
 
     def test_fund_and_load_pay_for_the_accounts_and_slots_that_they_create(self):
         self.network.run("fund", address(11), "3")
@@ -214,7 +216,8 @@ class ImportedAmsterdam(unittest.TestCase):
         folder = temporary_folder(self.addCleanup)
         (folder / "genesis.json").write_text(json.dumps({"config": config, "alloc": alloc, "gasLimit": hex(60_000_000), "difficulty": "0x0"}))
         (folder / "chain.rlp").write_bytes(b"".join(blocks))
-        words = ["import", "chain.rlp", "--genesis", "genesis.json", "--trust-seals", "--listen", "127.0.0.1:0"]
+        endpoint = f"127.0.0.1:{free_port()}"
+        words = ["import", "chain.rlp", "--genesis", "genesis.json", "--trust-seals", "--listen", endpoint]
         process = subprocess.Popen([program_path(), *words], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
@@ -222,7 +225,7 @@ class ImportedAmsterdam(unittest.TestCase):
         for line in process.stdout:
             lines.append(line)
             if "serving JSON-RPC" in line:
-                return Client("http://" + re.search(r"127\.0\.0\.1:\d+", line)[0])
+                return Client(f"http://{endpoint}")
         raise AssertionError("".join(lines))
 
     def test_a_built_block_equals_its_simulation_and_serves_its_access_list_after_an_import(self):
@@ -241,9 +244,8 @@ class ImportedAmsterdam(unittest.TestCase):
         self.assertEqual([simulated["slotNumber"], simulated["gasUsed"]], ["0x1", hex(NEW_ACCOUNT)])
 
         # Only its signature sets the real transaction apart from the simulated one.
-        trie = HexaryTrie({})
-        trie[rlp.encode(0)] = to_bytes(hexstr=envelope)
-        header = simulated | {"transactionsRoot": to_hex(trie.root_hash)}
+        only_leaf = [b"\x20" + rlp.encode(0), to_bytes(hexstr=envelope)]
+        header = simulated | {"transactionsRoot": to_hex(keccak(rlp.encode(only_leaf)))}
         values = [int(header[name[1:]], 16) if name[0] == "#" else to_bytes(hexstr=header[name]) for name in HEADER_FIELDS.split()]
         rpc = self.imported([rlp.encode([values, [to_bytes(hexstr=envelope)], [], []])])
         self.assertEqual(block(rpc)["hash"], payload["blockHash"])
