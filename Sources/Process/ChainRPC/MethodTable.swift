@@ -24,6 +24,8 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     } else if context.checksOthers {
         table += verdictMethods(context)
     }
+    // These come after Klaytn's methods, which have no such forms.
+    table += accessListMethods(context)
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
     if let eras = context.eras { table += eraMethods(context, eras) }

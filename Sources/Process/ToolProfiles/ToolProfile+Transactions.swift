@@ -24,6 +24,8 @@ extension ToolProfile {
     public var limitsCallsToBalance: Bool { tool == .anvil }
     /// Whether, from Amsterdam on, a call has only the execution gas of a transaction (EIP-8037).
     public var capsCallExecution: Bool { tool == .anvil }
+    /// Whether `eth_getBlockAccessList` fails for a block above the head, instead of returning null.
+    public var refusesFutureAccessLists: Bool { tool == .anvil }
     /// Whether `eth_createAccessList` sees the block's base fee even if the request names no price.
     public var listsAccessAtBaseFee: Bool { tool == .anvil }
     /// Whether `eth_feeHistory` always has `reward`.

@@ -35,8 +35,8 @@ import Testing
     private static func reasonToLack(_ name: String) -> String? {
         switch name {
         case let name where name.hasPrefix("engine_"): "there is no consensus client beside this node"
-        case "eth_getBlockAccessList", "debug_getRawBlockAccessList", "testing_buildBlockV1":
-            "of Amsterdam, and of chains that only tests have"
+        case "debug_getRawBlockAccessList": "eth_getBlockAccessListRaw returns the same"
+        case "testing_buildBlockV1": "only imported chains have it"
         default: nil
         }
     }

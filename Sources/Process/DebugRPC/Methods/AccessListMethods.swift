@@ -1,14 +1,15 @@
 import Calls
 import Chain
-import EthRPC
+package import EthRPC
 import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
-import RPCServer
+package import RPCServer
+import ToolProfiles
 
 /// eth_getBlockAccessList (EIP-7928), and anvil's other forms of it.
-func accessListMethods(_ context: RPCContext) -> [RPCMethod] {
+package func accessListMethods(_ context: RPCContext) -> [RPCMethod] {
     let forms: [(method: EthMethod, kind: Parameter.Kind)] = [
         (.eth_getBlockAccessList, .blockOrHash), (.eth_getBlockAccessListRaw, .blockOrHash),
         (.eth_getBlockAccessListByBlockHash, .hash), (.eth_getBlockAccessListByBlockNumber, .block),
@@ -19,28 +20,29 @@ func accessListMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("block", form.kind)], result: "array of objects (Raw: bytes), or null",
             .reading { arguments, writer throws(RPCError) in
                 writer.mayGrow(context.largeAnswers, "use eth_getBlockAccessListRaw, which is shorter")
-                try context.accessList(of: arguments.blockOrHash(0), by: form.method, to: &writer)
+                try context.accessList(
+                    of: arguments.blockOrHash(0), by: form.method, as: context.tool(arguments), to: &writer)
             })
     }
 }
 
 extension RPCContext {
     fileprivate func accessList(
-        of reference: BlockReference, by method: EthMethod, to writer: inout JSONWriter
+        of reference: BlockReference, by method: EthMethod, as tool: ToolProfile, to writer: inout JSONWriter
     ) throws(RPCError) {
         if let block = try EarlierBlock(reference, in: self, includingLast: true), origin != nil {
             return writer.value(try block.result(of: method.rawValue, [block.selector]))
         }
-        if case .hash(let hash) = reference {
-            guard try height(of: reference) != nil else {
+        guard reference != .pending else { return writer.null() }
+        guard let height = try height(of: reference) else {
+            if case .hash(let hash) = reference {
                 let request: RawRequest = RawRequest(method.rawValue, .string(hash.hex))
                 return writer.value(try origin?.result(of: request, about: .blockHash(hash)) ?? .null)
             }
-        } else if try EarlierBlock(reference, in: self, includingLast: true) == nil {
-            _ = try stateHeight(reference)
+            if tool.refusesFutureAccessLists { _ = try stateHeight(reference) }
+            return writer.null()
         }
-        guard reference != .pending, let height = try height(of: reference), let list = try accessList(at: height)
-        else { return writer.null() }
+        guard let list = try accessList(at: height) else { return writer.null() }
         if method == .eth_getBlockAccessListRaw { writer.hex(list.ethereumRLP) } else { try writer.accessList(list) }
     }
 

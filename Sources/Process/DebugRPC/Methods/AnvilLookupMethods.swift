@@ -11,9 +11,8 @@ import ToolProfiles
 /// In geth's database, the key of a contract's code is this byte and the code hash.
 private let codeKeyPrefix: UInt8 = 0x63
 
-/// anvil's methods that look up code and block access lists, and the two that it accepts without any effect.
+/// anvil's methods that look up code, and the two that it accepts without any effect.
 func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
-    let accessLists: [RPCMethod] = accessListMethods(context)
     let code: [RPCMethod] = [
         RPCMethod(
             DebugMethod.debug_codeByHash, "Returns the code with this hash. The block is ignored.",
@@ -31,10 +30,10 @@ func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.value(try context.code(withHash: Hash32(Bytes(key.dropFirst()))))
             }),
     ]
-    guard context.cheatCodes.tool.acceptsIdleDebugMethods else { return accessLists + code }
+    guard context.cheatCodes.tool.acceptsIdleDebugMethods else { return code }
     let summary: String = "Has no effect and returns null, as in anvil."
     let range: [Parameter] = [.required("first", .count), .optional("last", .count)]
-    return accessLists + code + context.cheatCode(DebugMethod.debug_freeOSMemory.withAliases, summary) { _ in }
+    return code + context.cheatCode(DebugMethod.debug_freeOSMemory.withAliases, summary) { _ in }
         + context.cheatCode(DebugMethod.debug_getModifiedAccountsByNumber.withAliases, summary, range) { _ in }
 }
 
