@@ -115,6 +115,13 @@ class Amsterdam(AmsterdamCase):
             self.assertFalse(self.succeeds(transfer, gas - 1))
             self.assertEqual(int(self.send(**transfer)["gasUsed"], 16), gas)
 
+    def test_a_klaytn_transfer_is_estimated_with_its_new_account(self):
+        for recipient, gas in ((DEV1, 21_000), (address(12), 21_000 + NEW_ACCOUNT)):
+            transfer = {"typeInt": 8, "from": DEV0, "to": recipient, "value": "0x1"}
+            estimate = self.rpc("klay_estimateGas", transfer)
+            receipt = mined(self.rpc, self.rpc("klay_sendTransaction", transfer | {"gas": estimate}))
+            self.assertEqual([int(estimate, 16), receipt["gasUsed"], receipt["status"]], [gas, estimate, "0x1"])
+
     def test_a_call_may_execute_more_than_a_transaction(self):
         call = {"from": DEV0, "to": self.install(2, EXPENSIVE)}
         self.assertEqual(self.rpc("eth_call", call), "0x")

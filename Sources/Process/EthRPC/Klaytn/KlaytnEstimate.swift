@@ -69,7 +69,8 @@ extension RPCContext {
 
     /// What `call` costs if it runs no code.
     private func fixedGas(of call: CallRequest, at height: Height) throws(RPCError) -> (intrinsic: Gas, floor: Gas) {
-        let content: Transaction.Content = call.content
+        var content: Transaction.Content = call.content
+        content.chainID = profile.chainID
         guard case .own(let spec) = profile.rules, case let fork = spec.rules.fork, fork >= .amsterdam else {
             return (content.intrinsicGas, content.floorGas)
         }
