@@ -1,5 +1,6 @@
 """Tests how forks, genesis files and state files continue an Amsterdam chain."""
 
+import gzip
 import json
 import os
 import types
@@ -143,14 +144,19 @@ class Files(Case):
         folder = temporary_folder(self.addCleanup)
         genesis = {"config": {"londonBlock": 0, "amsterdamTime": 0}, "alloc": {}, "gasLimit": hex(60_000_000)}
         (folder / "genesis.json").write_text(json.dumps(genesis), encoding="utf-8")
-        options = ["--init", str(folder / "genesis.json"), "--state", str(folder / "state.json")]
-        process, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, *options)
+        rpc = self.start("--init", folder / "genesis.json")
         self.assertEqual(payment_gas(rpc), NEW_ACCOUNT)
         contract = mined(rpc, rpc("eth_sendTransaction", LARGE | {"from": DEV0, "gas": hex(59_000_000)}))["contractAddress"]
         calls = [(method, hex(height), *more) for height in (1, 2) for method, *more in (["eth_getBlockReceipts"], ["debug_getRawHeader"])]
         calls += [("eth_getCode", contract, "latest"), ("debug_traceTransaction", block(rpc, 1)["transactions"][0], {"tracer": "callTracer"})]
         expected = [rpc(*call) for call in calls]
         self.assertEqual(len(expected[4]), 2 + 2 * 30_000)
+        (folder / "state.json").write_bytes(gzip.decompress(bytes.fromhex(rpc("anvil_dumpState", True)[2:])))
+        options = ["--hardfork", "amsterdam", "--preserve-historical-states", "--state", str(folder / "state.json")]
+        process, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, *options)
+        self.assertEqual(payment_gas(rpc, STORER), NEW_ACCOUNT)
+        calls.append(("eth_getBlockReceipts", "0x3"))
+        expected.append(rpc(*calls[-1]))
         process.terminate()
         self.assertEqual(process.wait(), 0)
         rpc = self.start(*options)

@@ -180,3 +180,19 @@ class EscrowRefunds(unittest.TestCase):
             network.nodes["rn1"].reach(int(network.clients[0]("eth_blockNumber"), 16))
             self.assertEqual(int(network.clients[1]("eth_getBalance", DEV1, hex(56)), 16), 9_999_999_934_817_525_335_812)
             self.assertEqual(network.clients[1]("ranger_getFaults"), [])
+
+
+class ForkWithDeposits(unittest.TestCase):
+    """An offline fork under Amsterdam has replayed block 1,000,000 in slot 11,000,000. Its two deposits mint 100 and 1 peb, and
+    the first fails because it cannot pay its value."""
+
+    def test_the_block_replays_under_its_rules(self):
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("fork-deposits")
+            network.run("resync", "rn1")
+            network.clients[0]("evm_mine")
+            network.nodes["rn1"].reach(1_000_001)
+            ranger = network.clients[1]
+            self.assertEqual([receipt["status"] for receipt in ranger("eth_getBlockReceipts", hex(1_000_000))], ["0x0", "0x1"])
+            self.assertEqual(ranger("eth_getBalance", "0x" + "5e" * 20, "latest"), hex(100))
+            self.assertEqual((block(ranger, 1_000_001)["slotNumber"], ranger("ranger_getFaults")), (hex(11_000_001), []))
