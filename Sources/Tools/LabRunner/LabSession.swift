@@ -35,6 +35,12 @@ package struct LabSession: Sendable {
         for scenario in scenarios {
             let changed: Scenario = try scenario.under(hardfork)
             var reason: String? = try scenario.refusalOfFaults(under: hardfork)
+            for step in scenario.steps where !step.expectsRefusal {
+                guard case .feature(let term) = step.disruption else { continue }
+                if (term.body as? any ScenarioAction)?.createsChild == true {
+                    reason = reason ?? hardfork.childrenProblem
+                }
+            }
             let folder: NetworkFolder = NetworkFolder(Self.directory(of: scenario, nil))
             let provision: Provision = try Provision(changed.manifest(), in: folder)
             do throws(TestnetError) { try provision.checkGenesis() } catch {

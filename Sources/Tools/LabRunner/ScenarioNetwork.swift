@@ -13,10 +13,13 @@ package protocol ScenarioAction: ScenarioTerm {
     func perform(on network: ScenarioNetwork) async throws
     /// Whether it calls `launched()`. A scenario with such a step is refused on an existing network.
     var startsProcesses: Bool { get }
+    /// Whether it creates a child chain, which not every hardfork allows.
+    var createsChild: Bool { get }
 }
 
 extension ScenarioAction {
     package var startsProcesses: Bool { false }
+    package var createsChild: Bool { false }
 }
 
 /// An expectation that a feature adds to scenarios. The runner checks it repeatedly.

@@ -5,7 +5,7 @@ import re
 import unittest
 
 from support.fault_files import FAULT_FILES
-from support.paths import temporary_folder
+from support.paths import REPOSITORY, temporary_folder
 from support.program import run
 
 FILES = list(FAULT_FILES)
@@ -51,6 +51,9 @@ class Names(unittest.TestCase):
         result = run("lab", "--json", "--hardfork", "shanghai", "B38", "wrong-state-gas", check=False)
         report = json.loads(result.stdout)
         self.assertEqual((result.returncode, report["scenarios"], len(report["notApplicable"])), (2, [], 4))
+        features = REPOSITORY / "configs/scenarios/features"
+        result = run("lab", "--json", "--hardfork", "amsterdam", "--scenarios", features, "child-forgery", check=False)
+        self.assertEqual([row["name"] for row in json.loads(result.stdout)["notApplicable"]], ["child-forgery"])
 
 
 class EveryFile(unittest.TestCase):

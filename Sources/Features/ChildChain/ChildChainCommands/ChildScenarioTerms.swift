@@ -38,6 +38,8 @@ struct CreateChildAction: ScenarioAction {
     private let council, rangers: Int
     private let blockTime: Duration
 
+    var createsChild: Bool { true }
+
     private static let depositTimeout = Duration.seconds(120)
 
     static func keys(in outline: ScenarioOutline) -> ScenarioKeys<Self> {
