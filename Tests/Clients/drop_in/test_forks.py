@@ -335,6 +335,9 @@ class Providers(WithForks):
             public, later = {"methods": BASIC, "eth_chainId": hex(chain), "web3_clientVersion": "Geth"}, {"timestamp": hex(activation)}
             self.assertEqual(self.fork(header=later, **public)("anvil_nodeInfo")["hardFork"], "Amsterdam")
         self.assertEqual(self.fork(header={"timestamp": hex(activation - 12)}, **public)("anvil_nodeInfo")["hardFork"], "Osaka")
+        # A test chain with mainnet's id, at a time when mainnet ran Homestead.
+        early = {"timestamp": hex(1_500_000_000), "blockAccessListHash": word(7), "slotNumber": "0x1"}
+        self.assertEqual(self.fork(header=early, **public | {"eth_chainId": "0x1"})("anvil_nodeInfo")["hardFork"], "Amsterdam")
         # A development node with that chain's id keeps its own hardfork.
         self.assertEqual(self.fork(header=later, eth_chainId=hex(chain))("anvil_nodeInfo")["hardFork"], "Osaka")
 

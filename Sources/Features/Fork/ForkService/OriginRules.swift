@@ -18,7 +18,12 @@ extension PinnedBlock {
     /// L1Block, which every OP Stack chain has.
     static let optimismContract: Address = Address([0x42] + Bytes(repeating: 0, count: 18) + [0x15])
 
-    private var schedule: EthereumRules? { EthereumRules(publicChain: chainID) }
+    /// A test chain may have the id of a public one. Amsterdam's fields before that chain's activation show it.
+    private var schedule: EthereumRules? {
+        guard let rules = EthereumRules(publicChain: chainID) else { return nil }
+        let isScheduled: Bool = rules.phase(at: pin.number, time: timestamp).fork >= .amsterdam
+        return TimedHardfork(shownBy: fields)?.fork == Fork.amsterdam && !isScheduled ? nil : rules
+    }
 
     /// The latest rules that this version has for the origin's next block. Nil if the chain's schedule is not known.
     var nextPhase: EthereumRules.Phase? { schedule?.phase(at: pin.number + 1, time: timestamp + Self.slotSeconds) }
