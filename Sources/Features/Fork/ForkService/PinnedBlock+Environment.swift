@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import EVM
 import EthereumChain
 import JSON
 import Primitives
@@ -29,7 +30,7 @@ extension PinnedBlock {
         let guessed: Hardfork = fields["requestsHash"]?.word == nil ? .cancun : .prague
         let rules: Hardfork = hardfork ?? guessed
         guard let excess = fields["excessBlobGas"]?.word?.asUInt64 else { return nil }
-        let scheduled: BlobSchedule? = rules >= .cancun ? nextPhase?.blobs : nil
+        let scheduled: BlobSchedule? = nextPhase.flatMap { $0.fork >= Fork.cancun ? $0.blobs : nil }
         let blobs: BlobRules = .init(
             schedule: development.blobSchedule ?? scheduled ?? BlobSchedule(max(rules, .cancun)), under: rules)
         let used: Gas = fields["blobGasUsed"]?.word?.asUInt64 ?? 0
