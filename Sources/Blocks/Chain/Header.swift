@@ -176,17 +176,17 @@ extension Header: RLPEncodable, RLPDecodable {
     }
 
     private mutating func decodeLaterFields(from list: inout RLPDecoder) throws(RLPError) -> HeaderForm {
-        if list.isAtEnd { return .istanbul }
+        if list.isAtEnd, HeaderForm.decodesAll { return .istanbul }
         baseFeePerGas = try list.uint256()
-        if list.isAtEnd { return .london }
+        if list.isAtEnd, HeaderForm.decodesAll { return .london }
         withdrawalsRoot = try list.hash()
-        if list.isAtEnd { return .shanghai }
+        if list.isAtEnd, HeaderForm.decodesAll { return .shanghai }
         blobGasUsed = try list.uint64()
         excessBlobGas = try list.uint64()
         parentBeaconBlockRoot = try list.hash()
-        if list.isAtEnd { return .cancun }
+        if list.isAtEnd, HeaderForm.decodesAll { return .cancun }
         requestsHash = try list.hash()
-        if list.isAtEnd { return .prague }
+        if list.isAtEnd || !HeaderForm.decodesAll { return .prague }
         blockAccessListHash = try list.hash()
         slotNumber = try list.uint64()
         return .amsterdam

@@ -26,13 +26,23 @@ package enum HeaderForm: UInt8, Comparable, Sendable {
             }
     }
 
+    private static let acceptance: TaskLocal<Bool> = TaskLocal(wrappedValue: true)
+
+    /// False if every header that is decoded must have Prague's form.
+    package static var decodesAll: Bool { acceptance.get() }
+
+    /// Sets `decodesAll` for `body`. It covers the headers inside proofs and other values too.
+    package static func decoding<Value>(all: Bool, _ body: () -> Value) -> Value {
+        all == decodesAll ? body() : acceptance.withValue(all, operation: body)
+    }
+
     package var fieldCount: Int { Int(rawValue) }
 
     package static func < (left: HeaderForm, right: HeaderForm) -> Bool { left.rawValue < right.rawValue }
 }
 
 extension FeatureEntry {
-    /// The amendment with which the headers of a chain before Prague have exactly the fields of its hardfork.
+    /// The amendment with which headers have exactly the fields of their hardfork, and native contracts read any such form.
     package static let exactHeaders: FeatureEntry = FeatureEntry(name: "exactHeaders")
 }
 
@@ -45,6 +55,11 @@ extension ChainRules {
     /// Whether the headers have the fields of the chain's hardfork. Otherwise they have Prague's.
     package var hasExactHeaders: Bool {
         !hardfork.needsExactHeaders || feature(named: FeatureEntry.exactHeaders.name) != nil
+    }
+
+    /// Otherwise a header of another form than Prague's is malformed input for the chain's native contracts.
+    package var contractsReadAllHeaderForms: Bool {
+        headerForm != .prague || feature(named: FeatureEntry.exactHeaders.name) != nil
     }
 
     package var headerForm: HeaderForm { hasExactHeaders ? HeaderForm(hardfork) : .prague }

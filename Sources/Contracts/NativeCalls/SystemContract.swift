@@ -1,4 +1,5 @@
 public import ABI
+package import Chain
 package import EVM
 package import Primitives
 public import Validation
@@ -30,11 +31,22 @@ extension ChainSpec {
 /// A native contract that says what it offers.
 protocol DescribedContract: NativeContract {
     var interface: ContractInterface { get }
+    var readsAllHeaderForms: Bool { get set }
+}
+
+extension FeatureContract {
+    /// The contract as it runs on a chain with these rules.
+    package func contract(under rules: ChainRules) -> any NativeContract {
+        guard var described = contract as? any DescribedContract else { return contract }
+        described.readsAllHeaderForms = rules.contractsReadAllHeaderForms
+        return described
+    }
 }
 
 /// A system contract on the EVM's hook: finds the function by the selector, and carries journal and gas to it.
 struct DeployedContract<Contract: SystemContract>: DescribedContract {
     let interface: ContractInterface
+    var readsAllHeaderForms: Bool = true
     private let contract: Contract
     /// In ascending order of selector, with the function's place.
     private let entries: [(selector: UInt32, position: Int)]
@@ -66,16 +78,12 @@ struct DeployedContract<Contract: SystemContract>: DescribedContract {
     ) throws(NativeFailure<State.Failure>) -> Bytes {
         // The call owns the journal while it runs, and gives it back however it ends.
         var system = SystemCall(call, of: Contract.name, journal: journal, gas: gas)
-        do throws(NativeFailure<State.Failure>) {
-            let output = try answer(call.input, in: &system)
-            gas = system.gas
-            journal = system.journal
-            return output
-        } catch {
-            gas = system.gas
-            journal = system.journal
-            throw error
+        let result: Result<Bytes, NativeFailure<State.Failure>> = HeaderForm.decoding(all: readsAllHeaderForms) {
+            Result { () throws(NativeFailure<State.Failure>) in try answer(call.input, in: &system) }
         }
+        gas = system.gas
+        journal = system.journal
+        return try result.get()
     }
 
     private func answer<State: StateReader>(

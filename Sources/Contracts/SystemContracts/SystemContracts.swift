@@ -47,7 +47,7 @@ extension Genesis {
 @Sendable
 private func assemble(_ context: ChainContext) -> ChainSpec {
     let features = ChainFeature.builtIn.filter { $0.isEnabled(context.rules) } + context.features
-    let contracts = features.flatMap { $0.contracts(context) }.map { ($0.address, $0.contract) }
+    let contracts = features.flatMap { $0.contracts(context) }.map { ($0.address, $0.contract(under: context.rules)) }
     let closingCalls = features.compactMap { $0.closingCalls(context.rules) }
     var spec = ChainSpec(
         context.genesis, natives: NativeContracts(Dictionary(uniqueKeysWithValues: contracts)),

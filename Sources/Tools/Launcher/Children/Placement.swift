@@ -54,7 +54,7 @@ extension TestnetManifest {
         switch name {
         // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.
         case BlobRules.featureName: false
-        case FeatureEntry.exactHeaders.name: self.hardfork.needsExactHeaders
+        case FeatureEntry.exactHeaders.name where self.hardfork.needsExactHeaders: true
         case FeatureEntry.overrides.name: isForDevelopment
         // A parent needs it too, or it could not accept a child that has it.
         case FeatureEntry.roleRemoval.name: (self.klaytnTransactions || self.children) && pinned?.keepsRoles != true

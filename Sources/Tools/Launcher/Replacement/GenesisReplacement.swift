@@ -146,8 +146,9 @@ package struct GenesisReplacement: Sendable {
             rules.transactionGasMax = max(
                 rules.transactionGasMax, min(manifest.gasLimit, TestnetManifest.transactionGasMax))
         }
-        rules.features.removeAll { $0 == .exactHeaders }
-        if old.rules.hasExactHeaders, rules.hardfork.needsExactHeaders { rules.features.append(.exactHeaders) }
+        if old.rules.hasExactHeaders, rules.hardfork.needsExactHeaders, !rules.features.contains(.exactHeaders) {
+            rules.features.append(.exactHeaders)
+        }
         let dropped: Set<Address> = Set(
             (try TestnetManifest.toolContracts(deployer: true, requests: true)
                 + Genesis.accounts(impliedBy: old.rules, old.council) + Predeploys.accounts
