@@ -54,8 +54,8 @@ extension CallStack {
         frames[level].stackCount -= firstRange + 4
         returnData.removeAll()
         let childGas = granted + (value.isZero ? 0 : DynamicGas.callStipend)
+        let bytes = Input.memory(start: frame.memoryBase + input.start, count: input.count)
         if let halt = refusal(of: value, by: frame.account, &overlay) {
-            let bytes = Input.memory(start: frame.memoryBase + input.start, count: input.count)
             showRefused(halt, Self.kind(of: opcode), frame, target, value, bytes, childGas, gas - granted, &tracer)
             frames[level].gas += childGas
             if fork >= .amsterdam { stateGas.refund(accountCharge, to: &frames[level].gas) }
@@ -69,8 +69,7 @@ extension CallStack {
             Callee(
                 kind: Self.kind(of: opcode), account: runsHere ? frame.account : number,
                 address: runsHere ? frame.address : target, caller: isDelegate ? frame.caller : frame.address,
-                value: isDelegate ? frame.value : value, movesValue: isCall,
-                input: .memory(start: frame.memoryBase + input.start, count: input.count), gas: childGas,
+                value: isDelegate ? frame.value : value, movesValue: isCall, input: bytes, gas: childGas,
                 isStatic: frame.isStatic || opcode == Instruction.staticcall.rawValue,
                 codeAddress: delegateNumber == nil ? target : nil, code: code, outputStart: output.start,
                 outputCount: output.count, payer: frame.account),

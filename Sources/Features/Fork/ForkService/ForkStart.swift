@@ -35,13 +35,7 @@ extension TestnetManifest {
         let (found, fetcher, warning) = try await PinnedBlock.find(&settings, network: network)
         var block: PinnedBlock = found
         block.replayed = target?.block
-        if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
-            throw OriginUnavailable(problem)
-        }
-        if let problem = block.unsupportedRules, !isChosen(\.hardfork) {
-            throw OriginUnavailable(
-                "at block \(block.pin.number), \(problem): to run it under other rules, choose them with --hardfork")
-        }
+        try requireSupport(for: block)
         let kind: Origin.Kind = try originKind(of: block, in: fetcher.cache)
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
         // Every block and most calls come from the first two.
@@ -88,6 +82,16 @@ extension TestnetManifest {
         settings.replayedTransaction = nil
         (manifest.fork, manifest.pinned) = (settings, pinned)
         return manifest
+    }
+
+    private func requireSupport(for block: PinnedBlock) throws(OriginUnavailable) {
+        if emulation.profile.refusesOtherBytecode, let problem = PinnedBlock.bytecodeProblem(of: block.chainID) {
+            throw OriginUnavailable(problem)
+        }
+        if let problem = block.unsupportedRules, !isChosen(\.hardfork) {
+            throw OriginUnavailable(
+                "at block \(block.pin.number), \(problem): to run it under other rules, choose them with --hardfork")
+        }
     }
 
     /// Refuses Kaia without its account keys, unless the user has chosen that: a replaced key would sign again.
