@@ -2,7 +2,7 @@ package import Chain
 import EVM
 package import Primitives
 
-// How the copy of an OP Stack deposit differs from other transactions (the OP Stack's deposits.md, "Execution"). Its
+// How the copy of an OP Stack deposit differs from other transactions ("Deposits" in its specification). Its
 // price is 0, and it has no limit on its gas or its initcode but the block's. It keeps the origin's nonce, which is
 // checked so that the copy runs only once.
 
