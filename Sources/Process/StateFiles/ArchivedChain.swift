@@ -86,7 +86,11 @@ struct ArchivedChain: ChainReader {
         guard found.isDerived || found.block.header.extraData.count == Header.extraDataBytes,
             let presentation = try base.block(at: genesis.height)?.header.presentation
         else { return found.block }
-        return found.block.shown(as: presentation)
+        // Only a chain without exact headers changes its own, and those have Prague's fields.
+        let header: EthereumHeader = found.block.header
+        let hasPragueForm: Bool = header.requestsHash != nil && header.blockAccessListHash == nil
+        let mayBeOwn: Bool = !genesis.rules.hasExactHeaders && (found.isDerived || hasPragueForm)
+        return found.block.shown(as: mayBeOwn ? presentation : presentation.keepingFields)
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {

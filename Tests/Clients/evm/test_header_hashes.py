@@ -68,6 +68,17 @@ class HeaderHashes(unittest.TestCase):
                 self.check_fields(block(origin, 10), hardfork)
             self.doCleanups()
 
+    def test_blocks_of_a_later_hardfork_load_unchanged(self):
+        _, origin, _ = start_anvil(self.addCleanup, *ONE_NODE, "--hardfork", "amsterdam")
+        origin("eth_sendTransactionSync", {"from": DEV0, "to": STRANGER, "value": "0x1"})
+        origin("evm_mine")
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--hardfork", "istanbul")
+        rpc("anvil_loadState", origin("anvil_dumpState"))
+        rpc("evm_mine")
+        for height in range(3):
+            self.assertEqual("0x" + keccak(encoded(block(rpc, height))).hex(), block(origin, height)["hash"], height)
+        self.check_blocks(rpc, "istanbul", [3])
+
     def test_a_header_with_a_later_field_is_proven_invalid(self):
         with Network(rangers=1, hardfork="london") as network:
             network.run("inject", "custom", "--level", "S", "--set", "header.requestsHash=1", "--wait", "60s", "--require", "ranger")
