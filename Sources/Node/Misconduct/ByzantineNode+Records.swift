@@ -36,7 +36,7 @@ extension ByzantineNode {
             orders.ahead.filter { $0.repeats && $0.actor == address } + censorship.injections.map(\.injection)
         let ruled: [Injection] = activeRules.map(\.injection).filter { $0.height > node.tail.height }
         return (skew == .zero ? [] : [ActiveDisturbance(.skew, amount: skew.milliseconds)])
-            + (staged + named + ruled).map { ActiveDisturbance(.fault, fault: $0.custom?.name ?? $0.fault.rawValue) }
+            + (staged + named + ruled).map { ActiveDisturbance(.fault, fault: $0.name) }
             .distinct
     }
 

@@ -18,11 +18,11 @@ extension ByzantineNode {
         let fault = order.fault
         guard fault.levels.contains(order.level) else {
             let known = fault.levels.map(\.nameAndCode).joined(separator: " or ")
-            return "\(fault.rawValue) supports level \(known), not \(order.level.nameAndCode)"
+            return "\(order.name) supports level \(known), not \(order.level.nameAndCode)"
         }
         guard fault.rounds.contains(order.round) else {
             let (low, high) = (fault.rounds.lowerBound, fault.rounds.upperBound)
-            return "\(fault.rawValue) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
+            return "\(order.name) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
         if order.repeats, !fault.row.mayRepeat(at: order.level) {
@@ -32,7 +32,7 @@ extension ByzantineNode {
         if fault == .censorship { return refusalOfCensorship(order) }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee, rules.rewardToken == nil {
-            return "this chain pays no block rewards or fees, so there is no reward to redirect"
+            return "the genesis of this chain has no block reward, and this fault does not redirect tips"
         }
         if fault.needsBlobs, rules.blobs == nil { return "blob transactions are not enabled on this chain" }
         if fault.row.requires == .blobSender, sponsor == nil {
@@ -55,7 +55,7 @@ extension ByzantineNode {
         if sponsor == nil, file.transactions.contains(where: \.needsSponsor) {
             return "this fault needs a development account, but this node has none unlocked"
         }
-        return file.refusal(under: node.rules.hardfork) ?? file.refusal(of: order.level)
+        return file.refusal(on: node.rules) ?? file.refusal(of: order.level)
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {
@@ -105,10 +105,10 @@ extension ByzantineNode {
         let isMember = order.actor.map { actor in members.contains { $0.address == actor } }
         if fault == .lyingRanger {
             return isMember == true
-                ? "\(fault.rawValue) can only be injected into a ranger, but the selected node is a validator" : nil
+                ? "\(order.name) can only be injected into a ranger, but the selected node is a validator" : nil
         }
         if isMember == false {
-            return "\(fault.rawValue) can only be injected into a validator, but the selected node is not one"
+            return "\(order.name) can only be injected into a validator, but the selected node is not one"
         }
         let committee = node.committee(at: order.height, parent: node.tail.hash)
         if order.level == .fork, committee.faultTolerance == 0 {
@@ -134,7 +134,7 @@ extension ByzantineNode {
             !order.repeats && !(other.repeats && other.slack > 0) && (order.isPlanted || other.id != order.id)
                 && order.clashes(with: other)
         }
-        return clash.map { "\($0.fault.rawValue) is already scheduled for height \(order.height)" }
+        return clash.map { "\($0.name) is already scheduled for height \(order.height)" }
     }
 
     /// Whether the committee of a later height cannot be known yet.

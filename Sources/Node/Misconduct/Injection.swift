@@ -57,6 +57,9 @@ public struct Injection: Sendable, Hashable {
     /// Whether a simulation has put it straight into the nodes. Nobody judges it, and it is tried even if it makes no sense.
     var isPlanted: Bool { id == 0 }
 
+    /// The name of its fault file if that has one, or else of its fault.
+    public var name: String { custom?.name ?? fault.rawValue }
+
     /// The same order at another height.
     public func moved(to height: Height) -> Injection {
         var moved: Injection = self

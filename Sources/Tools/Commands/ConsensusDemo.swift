@@ -188,7 +188,7 @@ struct ConsensusDemo {
         var injection: Injection = try lab.injection(of: fault, by: node)
         if fault == .censorship { injection.censorship = try lab.censorship(of: nil, by: []) }
         show("inject \(fault.rawValue)\(node.map { " --node \($0)" } ?? "") --wait")
-        let lookout: FaultLookout = try await .init(for: fault, at: nil, in: network)
+        let lookout: FaultLookout = try await .init(for: fault, named: fault.rawValue, at: nil, in: network)
         var trial: FaultTrial = .init(
             injection, at: .ahead(fault == .censorship ? 1 : 2), observers: try lookout.observers, requirement: .any,
             patience: Self.timeout)

@@ -7,6 +7,7 @@ import Ranger
 /// Who can notice a fault.
 struct FaultLookout {
     private let fault: FaultKind
+    private let name: String
     private let level: FaultLevel
     private let network: any NetworkView
     private let diagnosis: Diagnosis
@@ -16,7 +17,10 @@ struct FaultLookout {
     let caution: String?
 
     /// - Throws: Where there are rangers and none of them looks at such faults any more.
-    init(for fault: FaultKind, at level: FaultLevel?, in network: any NetworkView) async throws(TestnetError) {
+    init(for fault: FaultKind, named name: String, at level: FaultLevel?, in network: any NetworkView)
+        async throws(TestnetError)
+    {
+        self.name = name
         let level: FaultLevel = fault.level(requestedAs: level ?? fault.levels[0])
         (self.fault, self.level, self.network) = (fault, level, network)
         diagnosis = await network.diagnosis()
@@ -46,7 +50,7 @@ struct FaultLookout {
         let names = running.map(\.name).filter { !watching.contains($0) }.listing
         guard !watching.isEmpty else {
             throw TestnetError.operation(
-                "no node would detect \(fault.rawValue)",
+                "no node would detect \(name)",
                 reason:
                     "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
                     + "block, run \(network.command("recover --keep-validators"))")
@@ -68,7 +72,7 @@ struct FaultLookout {
             case .rangersOnly:
                 guard rangers.isEmpty else { return [rangers] }
                 throw .operation(
-                    "no node would detect \(fault.rawValue)",
+                    "no node would detect \(name)",
                     reason:
                         "only rangers can detect it, and none \(network.absence(of: network.record.rangers)); "
                         + network.remedy(for: network.record.rangers))
@@ -79,7 +83,7 @@ struct FaultLookout {
     /// A fault needs new blocks.
     func checkThatChainGoesOn() throws(TestnetError) {
         guard diagnosis.isLive else {
-            throw .operation("cannot inject \(fault.rawValue)", reason: network.pastable(diagnosis.text))
+            throw .operation("cannot inject \(name)", reason: network.pastable(diagnosis.text))
         }
     }
 }

@@ -246,7 +246,7 @@ struct InjectCommand: CheckCommand {
             ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
         let summary: String =
             custom?.summary ?? custom?.derivedSummary(valueLengthMax: valueLengthMax) ?? fault.row.summary
-        return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(summary)", .max)
+        return WatchFrame.cut("\(scheduled.name) \(place): \(summary)", .max)
     }
 
     private func known(_ name: String) throws(TestnetError) -> FaultKind {
@@ -313,7 +313,8 @@ struct InjectCommand: CheckCommand {
             }
             injection.colluders = try lab.addresses(of: colluders.chosen)
         }
-        return (injection, network, try await FaultLookout(for: fault, at: injection.level, in: network))
+        let lookout: FaultLookout = try await .init(for: fault, named: injection.name, at: injection.level, in: network)
+        return (injection, network, lookout)
     }
 
     private func preview(_ name: String) async throws -> Verdict {

@@ -74,7 +74,7 @@ extension FaultLab {
     private func chooseAudience(of injection: inout Injection, at wish: HeightWish) async throws(TestnetError) {
         let diagnosis: Diagnosis = .init(await network.surveyor().ask(.status).survey)
         let chosen: InjectionAudience = try network.plan(
-            from: diagnosis, orSay: "cannot inject \(injection.fault.rawValue)"
+            from: diagnosis, orSay: "cannot inject \(injection.name)"
         ) { [injection] diagnosis throws(PlanRefusal) in
             try InjectionAudience(
                 of: injection.fault, by: injection.actor ?? injection.colluders?.members.first,
@@ -174,7 +174,7 @@ extension FaultLab {
             }
             guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
             throw .operation(
-                "cannot inject \(injection.fault.rawValue)",
+                "cannot inject \(injection.name)",
                 reason: try await absenceFromCouncil(injection) ?? explain(refusal.message))
         }
     }

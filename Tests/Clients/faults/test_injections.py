@@ -80,6 +80,20 @@ class Verdicts(Case):
         poll_command("it is proven", lambda: self.status()[0]["proofs"])
         self.assertEqual([one["verdict"] for one in self.status()], ["provenOtherwise", "occurred", "harmless", "harmless"])
 
+    def test_state_gas_is_wrong_after_an_earlier_fault_has_paid_the_recipient(self):
+        self.start(council=1, hardfork="amsterdam", like="anvil")
+        self.assertEqual(self.inject("missing-transfer-log")["verdict"], "proven")
+        self.network.run("recover", "--keep-validators")
+        self.assertEqual(self.inject("wrong-state-gas")["verdict"], "proven")
+
+    def test_a_fault_that_the_rules_allow_is_refused_by_its_name(self):
+        self.start(council=1, hardfork="istanbul", like="anvil")
+        for fault, cause in ("contract-as-sender", "sendersWithCode"), ("wrong-base-fee", "london"), ("wrong-reward", "tips"):
+            with self.subTest(fault):
+                process = self.network.start("inject", fault)
+                self.assertRegex(process.communicate()[1], f"cannot inject {fault}: .*{cause}")
+                self.assertEqual(process.returncode, 1)
+
     def test_a_file_takes_units_and_names(self):
         self.start()
         report = self.inject("--set", "header.miner=CN2", "--node", "cn1", "--level", "proposal")

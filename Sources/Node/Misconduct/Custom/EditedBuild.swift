@@ -15,9 +15,6 @@ struct EditContext: Sendable {
     let lastIncluded: SentTransaction?
     let sponsor: AccountKey?
 
-    /// The default recipient of inserted transactions. No transaction can give it code.
-    var recipient: Address { injection.drawnAddress("friend") }
-
     /// "dev", a private key, or any other word for a new account that has nothing.
     func key(_ name: String) throws -> AccountKey {
         guard name == TransactionEdit.sponsor else {
@@ -31,7 +28,7 @@ struct EditContext: Sendable {
     func build<Ledger: LedgerReader>(_ honest: BuildRequest, reading ledger: Ledger, on chain: ChainSpec) throws
         -> ValidatedBlock
     {
-        if let reason = definition.refusal(under: rules.hardfork) { throw FaultFileError("", reason) }
+        if let reason = definition.refusal(on: rules) { throw FaultFileError("", reason) }
         var (request, extensionEdits): (BuildRequest, FieldEdits) = (honest, definition.blockExtension)
         // Before the execution, so that another time can leave the block valid.
         if let edit = extensionEdits["timestampMilliseconds"] {
@@ -92,12 +89,18 @@ struct EditContext: Sendable {
         }
         let pending: OverriddenState = OverriddenState(request.overrides)
         let state: BlockState<Ledger> = request.parentState(in: ledger, on: chain)
+        // The default recipient is a new account, also after an earlier fault has paid the usual one.
+        let usual: Address = injection.drawnAddress("friend")
+        let recipient: Address =
+            try pending.account(usual, before: state.account(usual)) { false } == nil
+            ? usual : injection.drawnAddress("friend/\(request.ancestry.parentHash.hex)")
         var insertions: Int = 0
         for edit in definition.transactions {
             guard edit.operation == .remove || edit.operation == .change else {
                 let first: Int = min(edit.position ?? insertions, list.count)
                 for position in first..<first + edit.copies {
-                    let sent: SentTransaction = try edit.inserted(in: self, under: valid.block.header) { sender in
+                    let sent: SentTransaction = try edit.inserted(in: self, under: valid.block.header, to: recipient) {
+                        sender in
                         try (pending.account(sender, before: state.account(sender)) { false }?.nonce ?? 0)
                             &+ UInt64(list[..<position].count { $0.sent.sender == sender })
                     }

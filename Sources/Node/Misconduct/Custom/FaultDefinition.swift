@@ -144,6 +144,14 @@ public struct FaultDefinition: Hashable, Sendable {
         return "\(name ?? "this fault") needs the hardfork \(hardfork) or a later one, but the chain runs \(present)"
     }
 
+    /// Why a chain with these rules cannot have the fault, or nil.
+    func refusal(on rules: ChainRules) -> String? {
+        if expectedRule == BlockRule.senderNotEOA.rawValue, rules.allowsSendersWithCode {
+            return "this chain lets accounts with code send transactions: its genesis has the entry sendersWithCode"
+        }
+        return refusal(under: rules.hardfork)
+    }
+
     func refusal(of level: FaultLevel) -> String? {
         guard editsBlock == (level != .conduct) else {
             return "block edits have level sealed or proposal, and message rules alone have level conduct"

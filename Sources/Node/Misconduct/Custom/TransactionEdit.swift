@@ -87,15 +87,17 @@ struct TransactionEdit: Hashable, Sendable {
         }
     }
 
-    /// - Parameter nonce: The next one of an account, at this place of the block.
-    func inserted(in context: EditContext, under header: Header, nonce: (Address) throws -> UInt64) throws
-        -> SentTransaction
-    {
+    /// - Parameters:
+    ///   - recipient: Applies unless the edit sets one.
+    ///   - nonce: The next one of an account, at this place of the block.
+    func inserted(
+        in context: EditContext, under header: Header, to recipient: Address, nonce: (Address) throws -> UInt64
+    ) throws -> SentTransaction {
         switch operation {
         case .signed(let transaction): return try changed(transaction, under: context.rules)
         case .ethereum(let kind, let creates):
             let key: AccountKey = try context.key(accounts["from"] ?? Self.sponsor)
-            var content: Transaction.Content = try template(nonce: nonce(key.address), in: context)
+            var content: Transaction.Content = try template(nonce: nonce(key.address), to: recipient, in: context)
             content.kind = kind == .dynamicFee ? context.rules.hardfork.defaultTransactionKind : kind
             if creates { content.to = nil }
             content.gasLimit = defaultGas(of: content, by: key, under: context.rules)
@@ -109,7 +111,7 @@ struct TransactionEdit: Hashable, Sendable {
             }
             let sent: SentTransaction = SentTransaction(.signed(try edited(content), by: key), from: key.address)
             return hasHighS ? sent.withOtherSignature : sent
-        case .klaytn(let purpose): return try klaytn(purpose, in: context, nonce: nonce)
+        case .klaytn(let purpose): return try klaytn(purpose, to: recipient, in: context, nonce: nonce)
         case .previous, .change, .remove:
             guard let last = context.lastIncluded else { throw FaultFileError("", "there is no previous transaction") }
             return try changed(last.transaction, under: context.rules)
@@ -135,10 +137,10 @@ struct TransactionEdit: Hashable, Sendable {
         return result
     }
 
-    private func template(nonce: UInt64, in context: EditContext) -> Transaction.Content {
+    private func template(nonce: UInt64, to recipient: Address, in context: EditContext) -> Transaction.Content {
         Transaction.Content(
             chainID: context.rules.chainID, nonce: nonce, maxPriorityFeePerGas: 1,
-            maxFeePerGas: context.baseFee &* 4 &+ 1, to: context.recipient)
+            maxFeePerGas: context.baseFee &* 4 &+ 1, to: recipient)
     }
 
     /// Exactly what a transfer to a new account costs, so that `"gas": "-1"` is too little. Enough for a small creation.
@@ -154,14 +156,14 @@ struct TransactionEdit: Hashable, Sendable {
         rules.hardfork < .amsterdam ? 0 : AmsterdamGas.newAccount
     }
 
-    private func klaytn(_ purpose: KlaytnType.Purpose, in context: EditContext, nonce: (Address) throws -> UInt64)
-        throws -> SentTransaction
-    {
+    private func klaytn(
+        _ purpose: KlaytnType.Purpose, to recipient: Address, in context: EditContext, nonce: (Address) throws -> UInt64
+    ) throws -> SentTransaction {
         let keys: [String: AccountKey] = try accounts.mapValues(context.key)
         let (sender, payer): (AccountKey, AccountKey?) = (
             try keys["from"] ?? context.key(Self.sponsor), keys["feePayer"]
         )
-        var content: Transaction.Content = try template(nonce: nonce(sender.address), in: context)
+        var content: Transaction.Content = try template(nonce: nonce(sender.address), to: recipient, in: context)
         // An account update may create its sender and the slots of a key.
         content.gasLimit = Self.klaytnGas + 3 * Self.newAccountGas(under: context.rules)
         content = try edited(content)
