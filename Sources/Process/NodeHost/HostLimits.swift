@@ -47,6 +47,19 @@ extension NodeConfiguration {
         for (limit, value) in self.limits { limit.set(value, in: &limits) }
         return limits
     }
+
+    /// The same on the chain of `genesis`. From Amsterdam on, a transaction may have all of a block's gas, so the cap of
+    /// calls follows the block gas limit unless the user has set it.
+    func rpcLimits(isFork: Bool, genesis: Genesis) -> RPCLimits {
+        var limits: RPCLimits = rpcLimits(isFork: isFork, transactionGasMax: genesis.rules.transactionGasMax)
+        let configured: Gas? = self.limits[.callGasMax]
+        // `allowCallsOfBlockSize` writes this value on the user's behalf.
+        let isDerived: Bool = emulation.tool != nil && configured == genesis.gasLimit
+        if genesis.rules.hardfork >= .amsterdam, configured == nil || isDerived {
+            limits.blockCallGasMax = ChainParameter.gasLimits.upperBound
+        }
+        return limits
+    }
 }
 
 extension NodeLimit {

@@ -287,7 +287,7 @@ package struct RunningNode: Sendable {
                 service: service, saved: SavedWork(in: settings.dataDirectory), coordinator: coordinator)
         }
         configuration.listen(as: settings, under: chain.rules)
-        let limits = settings.rpcLimits(isFork: origin != nil, transactionGasMax: chain.genesis.callGasMax)
+        let limits = settings.rpcLimits(isFork: origin != nil, genesis: chain.genesis)
         (configuration.limits, configuration.origin) = (limits, origin)
         configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
         if settings.pruneHistory != nil {
@@ -431,9 +431,4 @@ extension DevelopmentWallet {
         }
         return nil
     }
-}
-
-extension Genesis {
-    /// The gas that a call may need. Under Amsterdam, a transaction's limit can exceed its execution gas.
-    fileprivate var callGasMax: Gas { max(rules.transactionGasMax, min(rules.transactionGasLimitMax, gasLimit)) }
 }

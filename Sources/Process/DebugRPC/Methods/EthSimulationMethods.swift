@@ -67,10 +67,11 @@ extension RPCContext {
         let height: Height = try view.stateHeight(reference)
         if request.conventions == .anvil { request.firstBaseFee = try view.overridden(above: height).baseFee }
         let profile: ChainProfile = try view.profile(above: height)
+        let gasMax: Gas = try view.gasCap(above: height)
         let blocks: [SimulatedBlock] = try answering(limits) { () throws(CallError) in
             try BlockSimulation(
                 request, at: height, on: view.chain, under: profile, within: .after(limits.callTimeout),
-                SimulationLimits(limits)
+                SimulationLimits(limits, gasMax: gasMax)
             ).run()
         }
         writer.beginArray()
@@ -104,7 +105,7 @@ extension RPCContext {
             throw .headerNotFound
         }
         let schedule: [ScheduledBlock] = try answering(limits) { () throws(CallError) in
-            try request.schedule(after: number, time, SimulationLimits(limits))
+            try request.schedule(after: number, time, SimulationLimits(limits, gasMax: limits.callGasMax))
         }
         let given: [JSONValue] = payload["blockStateCalls"]?.array ?? []
         let blocks: [JSONValue] = schedule.map { place in

@@ -176,10 +176,11 @@ extension RPCContext {
 
     private func bundleRun(at height: Height, supposing overrides: StateOverrides) throws(RPCError) -> BundleRun {
         let profile: ChainProfile = try profile(above: height)
+        let gasMax: Gas = try gasCap(above: height)
         return try answering(limits) { () throws(CallError) in
             try BundleRun(
                 at: height, supposing: overrides, on: chain, under: profile, within: .after(limits.callTimeout),
-                gasMax: limits.callGasMax)
+                gasMax: gasMax)
         }
     }
 

@@ -31,8 +31,7 @@ extension SimulationRequest.BlockRequest {
 }
 
 extension SimulationLimits {
-    init(_ limits: RPCLimits) {
-        self.init(
-            gasMax: limits.callGasMax, blocksMax: limits.simulatedBlocksMax, callsMax: limits.simulatedCallsMax)
+    init(_ limits: RPCLimits, gasMax: Gas) {
+        self.init(gasMax: gasMax, blocksMax: limits.simulatedBlocksMax, callsMax: limits.simulatedCallsMax)
     }
 }

@@ -45,8 +45,9 @@ extension RPCContext {
         } catch {
             throw error.inRPCTerms
         }
-        guard transaction.gasLimit <= limits.callGasMax else {
-            throw .invalidArgument(0, "the gas limit is above \(limits.callGasMax.grouped) (callGasMax)")
+        let gasMax: Gas = try gasCap(above: height)
+        guard transaction.gasLimit <= gasMax else {
+            throw .invalidArgument(0, "the gas limit is above \(gasMax.grouped) (callGasMax)")
         }
         let account: Account? = try account(sender, at: height)
         // anvil applies EIP-3607 here, although it mines such transactions.

@@ -87,7 +87,8 @@ extension RPCContext {
 
     /// The gas limit of the next block, unless that is too high to pay for or to run out of.
     private func blockGas(after header: EthereumHeader) throws(RPCError) -> Gas {
-        min(try nextGasLimit(after: header), limits.callGasMax)
+        let gasLimit: Gas = try nextGasLimit(after: header)
+        return min(gasLimit, limits.callGasMax(inBlockOf: gasLimit))
     }
 
     /// The nonce after all that the account has sealed and waiting.

@@ -96,7 +96,8 @@ extension RPCContext {
             call = try run(request.offering(cap: cap, tip: tip), arguments)
         }
         if tool.skipsCallChecks, arguments[0]?["from"]?.isNull != false {
-            try answering(limits) { () throws(CallError) in try call.lendValue(andFeeFor: limits.callGasMax) }
+            let gas: Gas = gasCap(of: call)
+            try answering(limits) { () throws(CallError) in try call.lendValue(andFeeFor: gas) }
         }
         return call
     }
@@ -109,7 +110,7 @@ extension RPCContext {
         else { return call }
         var priced: CallRun = try run(call.request.offering(cap: call.header.baseFee, tip: 0), arguments)
         let (gas, hasSender): (Gas, Bool) = (
-            call.gas(atMost: limits.callGasMax), arguments[0]?["from"]?.isNull == false
+            call.gas(atMost: gasCap(of: call)), arguments[0]?["from"]?.isNull == false
         )
         try answering(limits) { () throws(CallError) in
             if hasSender { try priced.lendFee(for: gas) } else { try priced.lendValue(andFeeFor: gas) }
@@ -117,9 +118,19 @@ extension RPCContext {
         return priced
     }
 
+    private func gasCap(of run: CallRun) -> Gas { limits.callGasMax(inBlockOf: run.header.gasLimit) }
+
+    /// The gas cap of calls in the block above `height`.
+    package func gasCap(above height: Height) throws(RPCError) -> Gas {
+        guard limits.blockCallGasMax != nil, let parent = try blocks.block(at: height)?.header else {
+            return limits.callGasMax
+        }
+        return limits.callGasMax(inBlockOf: try nextGasLimit(after: parent))
+    }
+
     /// The gas limit of a call.
     package func gas(of run: CallRun, as tool: ToolProfile) throws(RPCError) -> Gas {
-        let gas: Gas = run.gas(atMost: limits.callGasMax)
+        let gas: Gas = run.gas(atMost: gasCap(of: run))
         guard tool.limitsCallsToBalance, run.request.gas == nil, !run.request.content.maxFeePerGas.isZero else {
             return gas
         }
@@ -156,7 +167,7 @@ extension RPCContext {
 
     func gasEstimate(_ run: CallRun, isExact: Bool = false) -> GasEstimate {
         GasEstimate(
-            run, gasMax: min(limits.callGasMax, profile.policy(of: run.header).gasMax ?? .max), isExact: isExact)
+            run, gasMax: min(gasCap(of: run), profile.policy(of: run.header).gasMax ?? .max), isExact: isExact)
     }
 }
 

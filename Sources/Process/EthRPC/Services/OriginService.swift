@@ -41,11 +41,12 @@ extension RPCContext {
         let next: OverriddenSettings = try overridden(above: head.number)
         let block: BlockOverrides = BlockOverrides(number: head.number + 1, time: next.timestamp ?? head.timestamp + 1)
         let (gas, profile): (Gas, ChainProfile) = (content.gasLimit, try profile(above: head.number))
+        let gasMax: Gas = try gasCap(above: head.number)
         do throws(CallError) {
             var run: CallRun = try CallRun(
                 request, at: head.number, block: block, on: chain, under: profile, within: .after(limits.callTimeout))
             try run.lendValue(andFeeFor: 0)
-            _ = try run.answer(gas: gas == 0 ? limits.callGasMax : min(gas, limits.callGasMax))
+            _ = try run.answer(gas: gas == 0 ? gasMax : min(gas, gasMax))
         } catch {
             // Whether it is valid and succeeds is for the pool and the block to say.
             if case .chain(let failure) = error { throw failure.inRPCTerms }

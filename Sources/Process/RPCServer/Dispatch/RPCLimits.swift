@@ -64,6 +64,8 @@ public struct RPCLimits: Sendable {
     public var storageValuesMax = 1_024
     /// Gas of one eth_call and of each run of eth_estimateGas, whatever the caller names.
     public var callGasMax: UInt64 = 50_000_000
+    /// Up to this value, a call may have all the gas of its block, even above `callGasMax`. Nil if that cap is fixed.
+    public var blockCallGasMax: UInt64?
     /// Runs of one eth_createAccessList, which ends when a run needs nothing that the one before did not.
     public var accessListRoundsMax = 16
     /// Blocks of one eth_simulateV1, those that fill gaps included.
@@ -171,5 +173,12 @@ public struct RPCLimits: Sendable {
     /// What a client is given beyond the usual to read a large answer.
     func timeToRead(_ byteCount: Int) -> TimeAmount {
         .seconds(Int64(byteCount / largeAnswerBytesPerSecondMin))
+    }
+}
+
+extension RPCLimits {
+    /// The gas cap of a call in a block with this gas limit.
+    package func callGasMax(inBlockOf gasLimit: UInt64) -> UInt64 {
+        max(callGasMax, min(gasLimit, blockCallGasMax ?? 0))
     }
 }
