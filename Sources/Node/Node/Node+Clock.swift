@@ -78,8 +78,13 @@ extension Node {
     public var clock: ChainClock {
         var clock = tail.extension.clock
         clock.rhythm = overrides.settings.miningMode ?? clock.rhythm
-        if clock.rhythm == .configured { clock.rhythm = settings.initialMining }
+        if clock.rhythm == .configured { clock.rhythm = isFirstBlockHeld ? .byHand : settings.initialMining }
         return clock
+    }
+
+    private var isFirstBlockHeld: Bool {
+        settings.holdsFirstBlock && tail.height == genesis.height && eras.latest == nil
+            && overrides.settings.miningMode == nil
     }
 
     /// The head's time and what has passed since it came. A quorum has agreed on it, so it is no later than most clocks

@@ -24,6 +24,8 @@ public struct NodeSettings: Sendable {
     public var region: String?
     /// The mining mode of a development chain until a cheat code sets one.
     public var initialMining = ChainClock.Rhythm.configured
+    /// Whether the first block waits until a cheat code sets a mining mode.
+    public var holdsFirstBlock: Bool = false
     /// Whether blocks that are mined on demand within one second have the same timestamp.
     public var sharesTimestamps: Bool = false
     /// Milliseconds by which the chain's clock is ahead of the wall clock at block 0. Only for a chain with overrides.

@@ -22,6 +22,9 @@ package struct BlockPrefix: Hashable, Sendable {
         }
     }
 
+    /// A node that finds this file beside the genesis at its start mines nothing before the replay.
+    package static let markerName: String = "awaiting-replay"
+
     package var entries: [Entry] = []
     /// They give the block the origin's header fields.
     package var changes: [Override.Change] = []

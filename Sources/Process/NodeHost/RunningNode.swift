@@ -239,6 +239,8 @@ package struct RunningNode: Sendable {
             pool: settings.poolLimits(isFork: chain.fork != nil), rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
+        nodeSettings.holdsFirstBlock =
+            FileStatus(path: SettingsPath.resolve(BlockPrefix.markerName, besides: settings.genesisPath)) != nil
         nodeSettings.tokenKey = settings.rpcToken.map { TokenKey(token: $0, genesis: chain.genesis.hash) }
         nodeSettings.skipsEmptyBlocks = settings.skipsEmptyBlocks
         nodeSettings.region = settings.geography.region(of: settings.name)

@@ -145,10 +145,11 @@ extension LocalNetwork {
         try validatorSettings()?.skipsEmptyBlocks ?? (record.blockTime == .zero)
     }
 
-    /// Whether the network is ready before a block interval has passed: with automine or manual mining, and in the place
-    /// of anvil, whose clients connect before the first block.
+    /// Whether the network is ready before a block interval has passed: with automine or manual mining, before a replay,
+    /// and in the place of anvil, whose clients connect before the first block.
     func startsWithoutInterval() throws(TestnetError) -> Bool {
-        try validatorSettings().map { $0.initialMining.waits || $0.emulation.tool == .anvil } ?? false
+        if System.exists(folder.replayMarkerPath) { return true }
+        return try validatorSettings().map { $0.initialMining.waits || $0.emulation.tool == .anvil } ?? false
     }
 
     private func validatorSettings() throws(TestnetError) -> NodeConfiguration? {

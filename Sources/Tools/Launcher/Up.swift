@@ -192,8 +192,7 @@ public struct Up: Sendable {
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
             try MachineRequirements.check(nodes: network.record.nodes.count)
-            let claims = try PortClaim.all(of: stopped, in: folder)
-            try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
+            try await PortClaim.check(PortClaim.all(of: stopped, in: folder), canMove: isWhole, isNew: false, report)
         }
         if isWhole {
             try await network.removeTwins()
@@ -202,7 +201,8 @@ public struct Up: Sendable {
             report("starting the stopped nodes: \(stopped.map(\.name).listing)")
         }
         try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: marker) }
-        defer { System.removeFile(marker) }
+        defer { for file in [marker, folder.replayMarkerPath] { System.removeFile(file) } }
+        try folder.holdFirstBlock(for: prefix)
         do throws(TestnetError) {
             let outcome = try await network.reportingDiagnosis(to: report) { () throws(TestnetError) in
                 try await start(starting, of: network, resumed: isThere, report)

@@ -8,8 +8,9 @@ import unittest
 from unittest import mock
 
 from support.anvil import ONE_NODE, start_anvil
-from support.client import Client, block, mined, word
+from support.client import Client, block, mined, wait_until, word
 from support.constants import DEV0, DEV1, STRANGER
+from support.network import Network
 from support.origins import Proxy
 from support.paths import temporary_folder
 from support.program import run
@@ -126,6 +127,13 @@ class Forks(Case):
         rpc = self.fork(provider(self.addCleanup, PIN + 1), "--fork-transaction-hash", last, size=size)
         self.assertEqual((outcomes(rpc), rpc.head("gasUsed")), (expected, origin.head("gasUsed")))
         self.assert_slot(rpc, slot_at(PIN + 1))
+
+    def test_timed_blocks_begin_after_the_replayed_block(self):
+        sent = block(origin)["transactions"]
+        options = ["--fork-url", origin.url, "--fork-transaction-hash", sent[0]]
+        rpc = Client(self.enterContext(Network(up_options=options, validators=1, rangers=1, blockTime="100ms", chainId=11_155_111)).url)
+        self.assertEqual(block(rpc, PIN + 1)["transactions"], sent[:1])
+        wait_until("two timed blocks", lambda: rpc.head("number") >= PIN + 3)
 
     def test_a_reset_takes_the_origins_hardfork_unless_one_was_chosen(self):
         url = provider(self.addCleanup, PIN)

@@ -25,11 +25,6 @@ package enum ForkAPI {
             JSONFormat<[Bytes]>.array(.dataArgument, max: fixedTransactionsMax).documented(
                 as: Parameter.Kind("array of bytes"))), result: "null", .null)
 
-    package static let reset: MethodDeclaration<Height, Void> = .init(
-        CheatCodeMethod.anvil_reset, "Starts a fork again at a block of its origin.",
-        .required("options", JSONFormat<Height>.output("ForkReset") { $0.derived("blockNumber", .quantity) { $0 } }),
-        result: "null", .null)
-
     private static let fixedTransactionsMax: Int = 16_384
 }
 

@@ -180,7 +180,7 @@ extension NetworkFolder {
             chainEntries,
             ListedEntry.files(
                 ".env", "links.json", "deployment.json", Self.deletedChainsName, ShardRules.nodesFileName),
-            ListedEntry.files(ForkSettings.fileName, "replacement.lock", Self.unsavedMarker),
+            ListedEntry.files(ForkSettings.fileName, "replacement.lock", Self.unsavedMarker, BlockPrefix.markerName),
             ListedEntry.database(ForkSettings.cacheName), ListedEntry.directory(".fork-locks", Self.numberedLocks),
             ListedEntry.directory(".state-locks", Self.numberedLocks),
             ListedEntry.directory(".locks", childLocks),

@@ -49,9 +49,6 @@ extension BlockPrefix {
         }
         // With another hardfork, a header may lack some of the origin's fields.
         let changes: [Override.Change] = changes.filter { genesis.rules.problem(with: $0) == nil }
-        try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes([.miningMode(.byHand)]))
-        // With a block time, the validators have already sealed empty blocks.
-        if try await chain.height() > pinned { try await chain.requestOnce(ForkAPI.reset(pinned)) }
         try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes([.miningMode(.byHand)] + changes))
         for node in network.record.nodes where node.role != .ranger {
             try await network.client(node, timeout: Self.fetchTimeout).call(
@@ -87,6 +84,16 @@ extension BlockPrefix.Entry {
             reason: receipt.succeeded
                 ? "it failed on the origin, but succeeded on the fork"
                 : "it succeeded on the origin, but failed on the fork")
+    }
+}
+
+extension NetworkFolder {
+    var replayMarkerPath: String { "\(path)/\(BlockPrefix.markerName)" }
+
+    /// Makes the nodes that start next wait at the pinned block, if there is something to replay.
+    func holdFirstBlock(for prefix: BlockPrefix?) throws(TestnetError) {
+        guard prefix?.entries.isEmpty == false else { return System.removeFile(replayMarkerPath) }
+        try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: replayMarkerPath) }
     }
 }
 
