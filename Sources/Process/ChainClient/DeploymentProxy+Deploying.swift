@@ -2,6 +2,8 @@ package import Chain
 package import ChainAccess
 import Configuration
 package import Crypto
+import JSON
+import NodeAPI
 package import Primitives
 
 extension DeploymentProxy {
@@ -9,7 +11,7 @@ extension DeploymentProxy {
     private static let raceTimeout = Duration.seconds(5)
 
     /// Deploys those of the contracts that do not exist, in one block if they fit. A contract may depend on earlier ones.
-    /// Deploys the proxy first if that is missing.
+    /// Deploys the proxy first if that is missing. It is safe to repeat, so finished steps leave no outcome unknown.
     package func deploy(_ codes: [Bytes], on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
         var missing: [Bytes] = []
         for code in codes where try await chain.code(of: address(of: code), at: .latest).isEmpty {
@@ -18,10 +20,14 @@ extension DeploymentProxy {
         guard !missing.isEmpty else { return }
         try await chain.genesis().rules.requireShippedContracts()
         try await create(own, on: chain) { () async throws(ChainError) in try await install(on: chain, from: payer) }
-        if missing.count > 1 { try await sendTogether(missing, on: chain, from: payer) }
+        if missing.count > 1 {
+            try await Submissions.preparing { () async throws(ChainError) in
+                try await sendTogether(missing, on: chain, from: payer)
+            }
+        }
         // A contract that is still missing is sent alone, which reports why it fails.
         for code in missing {
-            try await create(address(of: code), on: chain) { () async throws(ChainError) in
+            try await create(address(of: code), from: code, on: chain) { () async throws(ChainError) in
                 try await chain.send(call(deploying: code), from: payer)
             }
         }
@@ -62,12 +68,34 @@ extension DeploymentProxy {
 
     /// Runs `deploy` unless the contract exists. It does not matter if another sender deploys it first.
     private func create(
-        _ contract: Address, on chain: ChainClient, by deploy: () async throws(ChainError) -> Void
+        _ contract: Address, from code: Bytes? = nil, on chain: ChainClient,
+        by deploy: () async throws(ChainError) -> Void
     ) async throws(ChainError) {
         guard try await chain.code(of: contract, at: .latest).isEmpty else { return }
-        do throws(ChainError) { try await deploy() } catch {
+        do throws(ChainError) { try await Submissions.preparing(deploy) } catch {
+            if let code, case .rejected(let rejection) = error, rejection.method == EthMethod.eth_estimateGas.rawValue {
+                try await requireRoom(for: code, on: chain)
+            }
             guard try await waitForCode(at: contract, on: chain, timeout: Self.raceTimeout) else { throw error }
         }
+    }
+
+    /// Throws if the deployment succeeds only in a larger block. The proxy reverts without a reason when it lacks gas.
+    private func requireRoom(for code: Bytes, on chain: ChainClient) async throws(ChainError) {
+        let largest: JSONValue = ["gasLimit": .string(ChainParameter.gasLimits.upperBound.quantity)]
+        let needed: Gas
+        do throws(ChainError) {
+            needed = try await chain.request(EthAPI.estimateGas((call(deploying: code), nil), .pending, nil, largest))
+        } catch {
+            // More gas does not help, so the caller's error has the cause.
+            guard error.rejection == nil else { return }
+            throw error
+        }
+        let limit: Gas = try await chain.head().gasLimit
+        guard needed > limit else { return }
+        throw .failed(
+            "cannot deploy the contract \(address(of: code))",
+            reason: "it needs about \(needed.grouped) gas, but the block gas limit is \(limit.grouped)")
     }
 
     /// - Returns: False at the timeout.

@@ -48,9 +48,7 @@ struct ChannelFleet: ServiceFleet {
             throw TestnetError.operation(
                 "cannot deploy the channel contracts", reason: "the network has no development account")
         }
-        try await Submissions.preparing {
-            try await contracts.proxy.deploy(contracts.creationCodes, on: chain, from: payer)
-        }
+        try await contracts.proxy.deploy(contracts.creationCodes, on: chain, from: payer)
     }
 
     /// Two users with a route over each of two hubs, and a watchtower for all four. It completes what an earlier call left.

@@ -55,9 +55,7 @@ struct PlasmaFleet: ServiceFleet {
             }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())
-        try await Submissions.preparing {
-            try await contract.proxy.deploy([contract.creationCode], on: view.chainClient(), from: key)
-        }
+        try await contract.proxy.deploy([contract.creationCode], on: view.chainClient(), from: key)
         try await start(nodes)
     }
 
