@@ -18,12 +18,14 @@ from support.constants import DEV0, DEV1, GWEI, KLAY
 from support.network import Network
 from support.paths import temporary_folder
 from support.ports import free_port
-from support.program import program_path
+from support.program import program_path, run
 
 SYSTEM = "0x" + "ff" * 19 + "fe"
 NEW_ACCOUNT, NEW_SLOT, EXECUTION_MAX = 183_600, 97_920, 2**24
 # Uses 100,000 words of memory, which cost almost 20,000,000 gas.
 EXPENSIVE = "5f6230d40052"
+# Deploys 64 KiB, which needs 100,504,388 gas.
+LARGEST = {"from": DEV0, "data": "0x620100006000f3"}
 # In the order of their encoding. Numbers are marked with #.
 HEADER_FIELDS = """parentHash sha3Uncles miner stateRoot transactionsRoot receiptsRoot logsBloom #difficulty #number #gasLimit #gasUsed
     #timestamp extraData mixHash nonce #baseFeePerGas withdrawalsRoot #blobGasUsed #excessBlobGas parentBeaconBlockRoot requestsHash
@@ -204,6 +206,40 @@ class Amsterdam(AmsterdamCase):
             self.network.run("load", *options, "--tps", 20, "--duration", "200ms", "--senders", 2)
         receipts = [one for number in range(first, self.rpc.head("number") + 1) for one in self.rpc("eth_getBlockReceipts", hex(number))]
         self.assertEqual({receipt["status"] for receipt in receipts}, {"0x1"})
+
+
+class GasLimits(unittest.TestCase):
+    def start(self, **manifest):
+        network = self.enterContext(Network(validators=1, rangers=0, hardfork="amsterdam", **manifest))
+        return network, Client(network.url)
+
+    def test_calls_estimates_and_default_gas_follow_a_raised_block_gas_limit(self):
+        _, rpc = self.start(like="anvil")
+        self.assertIn("error", rpc.answer("eth_estimateGas", LARGEST))
+        rpc("anvil_setBlockGasLimit", hex(120_000_000))
+        self.assertGreaterEqual(int(rpc("eth_estimateGas", LARGEST), 16), 100_504_388)
+        self.assertEqual(mined(rpc, rpc("eth_sendTransaction", LARGEST))["status"], "0x1")
+        self.assertEqual(len(rpc("eth_call", LARGEST, "latest")), 2 + 2 * 65_536)
+        self.assertIn("error", rpc.answer("eth_call", LARGEST, "0x0"))
+        [simulated] = rpc("eth_simulateV1", {"blockStateCalls": [{"calls": [LARGEST | {"gas": hex(110_000_000)}]}]})
+        self.assertEqual(simulated["calls"][0]["status"], "0x1")
+
+    def test_a_configured_cap_stays(self):
+        _, rpc = self.start(gasLimit=120_000_000, limits={"callGasMax": 70_000_000})
+        self.assertIn("70000000", refusal(rpc, "eth_estimateGas", LARGEST))
+
+    def test_a_deployment_that_fits_no_block_fails_and_names_the_limit(self):
+        network, _ = self.start(gasLimit=8_000_000)
+        done = run("reserve", "up", "--dir", network.folder, check=False)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("8,000,000", done.stderr)
+
+    def test_calldata_above_the_execution_cap_is_refused_with_that_cap(self):
+        _, rpc = self.start(like="anvil")
+        call = {"from": DEV0, "to": DEV1, "data": "0x" + "01" * 270_000}
+        self.assertIn(f"capped at {EXECUTION_MAX}", refusal(rpc, "eth_sendTransaction", call | {"gas": hex(30_000_000)}))
+        short = call | {"data": "0x" + "01" * 1000, "gas": hex(50_000)}
+        self.assertNotIn("capped", refusal(rpc, "eth_sendTransaction", short))
 
 
 class ImportedAmsterdam(unittest.TestCase):

@@ -40,7 +40,7 @@ extension RPCContext {
             // Amsterdam's intrinsic gas depends on the sender.
             if parent.slotNumber != nil { try profile.check(transaction, from: sent.sender, after: parent) }
         } catch {
-            throw error.inRPCTerms
+            throw error.inRPCTerms(executionGasMax: profile.policy(of: parent).executionGasMax)
         }
         // The proofs come last, because they cost the most.
         do { try wrapped?.sidecar.verify() } catch { throw error.inRPCTerms }

@@ -29,6 +29,20 @@ extension TransactionRefusal {
 extension TransactionError {
     package var inRPCTerms: RPCError { .server(gethMessage, cause: cause) }
 
+    /// The same, but it names the cap on execution gas if no gas limit would be enough.
+    func inRPCTerms(executionGasMax: Gas?) -> RPCError {
+        guard let cap = executionGasMax else { return inRPCTerms }
+        let reason: String = "but execution gas is capped at \(cap) for any gas limit"
+        switch self {
+        case .intrinsicGas(let required, _) where required > cap:
+            return .server("intrinsic gas too low: minimum needed \(required), \(reason)", cause: cause)
+        case .floorGas(let required, _) where required > cap:
+            return .server(
+                "insufficient gas for floor data gas cost: minimum needed \(required), \(reason)", cause: cause)
+        default: return inRPCTerms
+        }
+    }
+
     fileprivate var cause: ErrorCause? {
         switch self {
         case .wrongChain(let expected, _): .wrongChain(expected: expected)

@@ -7,6 +7,7 @@ import NodeAPI
 package import Primitives
 package import RPCServer
 package import ToolProfiles
+import Validation
 
 /// eth_* that sign messages, for the development accounts of a test network and nobody else.
 ///
@@ -149,7 +150,7 @@ extension RPCContext {
         do {
             try profile.check(transaction, after: header)
         } catch {
-            throw error.inRPCTerms
+            throw error.inRPCTerms(executionGasMax: profile.policy(of: header).executionGasMax)
         }
     }
 
