@@ -125,7 +125,7 @@ class FaultBudget(unittest.TestCase):
             ("transactions", {"insert": "transfer", "set": {"input": f"{4 << 20}*0x00"}}, 3),
             ("transactions", {"insert": "transfer", "copies": 4, "set": {"input": f"{1 << 20}*0x00"}}, 3),
             ("transactions", transfers, 16),
-            ("transactions", {"insert": "transfer", "set": {"gas": hex(1 << 27)}}, 2),
+            ("transactions", {"insert": "transfer", "set": {"gas": hex(1 << 27), "to": FAULT["state"][0]["address"]}}, 2),
             ("state", {"address": FAULT["state"][0]["address"], "code": f"{1 << 17}*0x00"}, 96),
             ("state", FAULT["state"][0], 8192),
         ]:
