@@ -8,6 +8,8 @@ struct NodeTime: Sendable {
     private(set) var now: Duration = .zero
     /// Unix milliseconds when `now` was zero, by the current setting of the wall clock.
     private var epoch: Int64
+    /// What `epoch` was when the head arrived. Each reading of the wall clock can move `epoch` by a rounding error.
+    private var headEpoch: Int64
     /// The part of `epoch` that an injected fault has added.
     private var skew: Int64 = 0
     private var pace = BlockPace()
@@ -19,6 +21,7 @@ struct NodeTime: Sendable {
 
     init(wallClockStart: UInt64) {
         epoch = Int64(clamping: wallClockStart)
+        headEpoch = epoch
     }
 
     var unixMilliseconds: UInt64 { UInt64(max(0, epoch + now.milliseconds)) }
@@ -26,7 +29,7 @@ struct NodeTime: Sendable {
     var millisecondsSinceHead: UInt64 { UInt64(max(0, (now - pace.headSince).milliseconds)) }
 
     /// Unix milliseconds when the head was proposed or arrived, or when the node started or rolled back.
-    var headArrival: UInt64 { UInt64(max(0, epoch + pace.headSince.milliseconds)) }
+    var headArrival: UInt64 { UInt64(max(0, headEpoch + pace.headSince.milliseconds)) }
 
     /// Converts a wall clock time to time since the start; negative for an earlier one.
     func sinceStart(unixMilliseconds: UInt64) -> Duration {
@@ -45,6 +48,7 @@ struct NodeTime: Sendable {
     /// Keeps the clocks and forgets the pace, which was measured on discarded blocks.
     mutating func rolledBack() {
         pace = BlockPace(headSince: now)
+        headEpoch = epoch
         workPace = WorkPace()
     }
 
@@ -56,6 +60,7 @@ struct NodeTime: Sendable {
 
     mutating func sealed(_ block: Hash32, blockTime: Duration) {
         pace.sealed(block, at: now, blockTime: blockTime)
+        headEpoch = epoch
     }
 
     /// The next block is due a whole period from now.
