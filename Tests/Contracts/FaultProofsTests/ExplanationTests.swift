@@ -237,6 +237,7 @@ struct `An explanation` {
         // Two hashes would say nothing: they stand below the story only.
         let hashes: Set<BlockRule> = [
             .stateRoot, .accessListRoot, .receiptsRoot, .logsBloom, .transactionsRoot, .extraData,
+            .blockAccessListHash,
         ]
         let quotesBoth = words.story.contains { $0.contains("EXPECTED") && $0.contains("FOUND") }
         #expect(quotesBoth != (hashes.contains(rule) || rule == .senderNotEOA))
