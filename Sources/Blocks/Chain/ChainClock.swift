@@ -70,7 +70,8 @@ extension ChainClock.Rhythm {
 
     /// "configured", "onDemand", "byHand", "every 500 ms".
     public var name: String {
-        switch self {
+        guard !isPaused else { return "paused" }
+        return switch self {
         case .configured: "configured"
         case .onDemand: "onDemand"
         case .byHand: "byHand"
@@ -80,6 +81,19 @@ extension ChainClock.Rhythm {
 
     /// Whether no block comes by itself.
     public var waits: Bool { self == .onDemand || self == .byHand }
+
+    /// The bit of `number` that marks a paused mode. No interval is long enough to have it.
+    private static let pauseFlag: UInt64 = 1 << 63
+
+    /// Whether this value stores a mode to resume later. Until then, blocks are mined as `effective` says.
+    package var isPaused: Bool { number & Self.pauseFlag != 0 }
+
+    package var effective: Self { isPaused ? .byHand : self }
+
+    /// The same mode, paused or resumed.
+    package func paused(_ isPaused: Bool) -> Self {
+        Self(isPaused ? number | Self.pauseFlag : number & ~Self.pauseFlag)
+    }
 
     public init(_ number: UInt64) {
         self =

@@ -72,6 +72,9 @@ public struct Override: Hashable, Sendable {
 }
 
 extension Override.Change {
+    /// It lets the proposer give the block the timestamp of its parent, and changes nothing else.
+    package static let equalTimestamp: Self = .timeIncrease(seconds: 0)
+
     /// Why no chain accepts it. Nil if its values are in range.
     public var problem: String? {
         func above(_ limit: UInt64, _ value: UInt64, _ what: String) -> String? {

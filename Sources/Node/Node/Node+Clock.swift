@@ -35,8 +35,8 @@ extension Node {
         if !clock.rhythm.waits {
             // Health checks expect the timestamps of timed blocks to keep up with the clock.
             offset = max(offset, min(0, settings.initialClockOffset))
-        } else if let rollback = freshRollback, !rollback.keepsTransactions {
-            // As in anvil, a revert takes the clock back too.
+        } else if let rollback = freshRollback, !rollback.keepsTransactions, !settings.revertKeepsClockOffset {
+            // As in Hardhat, a revert takes the clock back too.
             offset = Int64(bitPattern: headTime &- rollback.decidedAt &- clock.aheadMilliseconds)
         }
         for entry in overrides {
@@ -77,7 +77,7 @@ extension Node {
     /// What cheat codes have set, with the configured mining mode if they have set none.
     public var clock: ChainClock {
         var clock = tail.extension.clock
-        clock.rhythm = overrides.settings.miningMode ?? clock.rhythm
+        clock.rhythm = (overrides.settings.miningMode ?? clock.rhythm).effective
         if clock.rhythm == .configured { clock.rhythm = isFirstBlockHeld ? .byHand : settings.initialMining }
         return clock
     }
@@ -117,21 +117,24 @@ extension Node {
     /// that it neither stands still for contracts nor stays ahead for ever.
     func timestamp(ofBlockWith cheats: BlockCheats) -> UInt64 {
         if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime) { return due }
-        if clock.rhythm.waits, settings.sharesTimestamps {
+        let step: UInt64 = needsLaterSecond(cheats) ? 1_000 - headTime % 1_000 : 1
+        if clock.rhythm.waits, settings.timestampSpacing != .onDemand {
             // Each block needs a later millisecond, so the first of a second leaves the most room.
-            let second: UInt64 = wallClock(offset: cheats.clockOffset) / 1_000 * 1_000
-            // A block that a client has asked for gets a later second, unless the client has named an interval of 0.
-            let advances: Bool =
-                cheats.overrides.last?.isMining == true
-                && cheats.overrides.dropLast().last?.change != .timeIncrease(seconds: 0)
-            return max(second, headTime &+ (advances ? 1_000 - headTime % 1_000 : 1))
+            return max(wallClock(offset: cheats.clockOffset) / 1_000 * 1_000, headTime &+ step)
         }
-        // Contract tests that have a block for each transaction expect a later second in each.
-        let step = clock.rhythm.waits ? 1_000 - headTime % 1_000 : 1
         // A child that has followed a time jump stays ahead.
         let slowdown: UInt64 = childLead > UInt64(rules.timestampDriftMilliseconds) ? 1 : 2
         let sum = headTime.addingReportingOverflow(max(step, time.millisecondsSinceHead / slowdown))
         return max(wallClock(offset: cheats.clockOffset), sum.overflow ? .max : sum.partialValue)
+    }
+
+    private func needsLaterSecond(_ cheats: BlockCheats) -> Bool {
+        switch settings.timestampSpacing {
+        // Contract tests that have a block for each transaction expect a later second in each.
+        case .onDemand: clock.rhythm.waits
+        case .always: !cheats.overrides.contains { $0.change == .equalTimestamp }
+        case .never: false
+        }
     }
 
     /// Orders that ask for no block have one of their own, so that transactions get the block and the time that are meant

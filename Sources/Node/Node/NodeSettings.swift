@@ -6,6 +6,15 @@ public import Primitives
 public import Ranger
 public import Validation
 
+/// Which blocks a proposer gives a later second than their parents, even if that is ahead of the clock.
+package enum TimestampSpacing: Sendable {
+    /// Those of automine and manual mining.
+    case onDemand
+    /// All, except a block with `Override.Change.equalTimestamp`.
+    case always
+    case never
+}
+
 /// What a node is told before it starts.
 public struct NodeSettings: Sendable {
     public let name: String
@@ -26,8 +35,9 @@ public struct NodeSettings: Sendable {
     public var initialMining = ChainClock.Rhythm.configured
     /// Whether the first block waits until a cheat code sets a mining mode.
     public var holdsFirstBlock: Bool = false
-    /// Whether blocks that are mined on demand within one second have the same timestamp.
-    public var sharesTimestamps: Bool = false
+    package var timestampSpacing: TimestampSpacing = .onDemand
+    /// Whether the clock keeps the offset of the block to which a revert returns, instead of restarting at its time.
+    package var revertKeepsClockOffset: Bool = false
     /// Milliseconds by which the chain's clock is ahead of the wall clock at block 0. Only for a chain with overrides.
     public var initialClockOffset: Int64 = 0
     /// How many of the most recently sealed blobs the node keeps.

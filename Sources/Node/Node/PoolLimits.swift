@@ -52,7 +52,7 @@ public struct PoolLimits: Sendable, Hashable {
     public var autominedMax: Int = .max
 
     /// What decides the order of the transactions in a block.
-    public enum Ranking: Sendable { case tip, feeCap, arrival }
+    public enum Ranking: Sendable { case tip, arrival }
 
     public init() {}
 }

@@ -13,7 +13,6 @@ private struct CandidateRun: Comparable {
     }
 
     private let pending: ArraySlice<PooledTransaction>
-    private let ranking: PoolLimits.Ranking
     private var bid: UInt256
     private var order: UInt64 = 0
     private var position: Int
@@ -21,7 +20,8 @@ private struct CandidateRun: Comparable {
     /// nil where the first does not pay the base fee.
     init?(_ pending: ArraySlice<PooledTransaction>, baseFee: UInt256, ranking: PoolLimits.Ranking) {
         guard let first = pending.first else { return nil }
-        (self.pending, self.ranking, bid) = (pending, ranking, ranking == .arrival ? 0 : .max)
+        self.pending = pending
+        bid = ranking == .arrival ? 0 : .max
         position = pending.startIndex
         guard admit(first, baseFee: baseFee) else { return nil }
     }
@@ -39,7 +39,7 @@ private struct CandidateRun: Comparable {
     /// A later nonce cannot overtake an earlier one, so it ranks no higher.
     private mutating func admit(_ pooled: PooledTransaction, baseFee: UInt256) -> Bool {
         guard let price = pooled.transaction.effectiveGasPrice(baseFee: baseFee) else { return false }
-        bid = min(bid, ranking == .feeCap ? pooled.transaction.maxFeePerGas : price - baseFee)
+        bid = min(bid, price - baseFee)
         order = max(order, pooled.order)
         return true
     }

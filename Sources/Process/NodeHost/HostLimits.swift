@@ -19,8 +19,7 @@ extension NodeConfiguration {
         limits.allowsUnprotected = self.allowUnprotected
         limits.dropsUnminable = emulation.profile.isDevelopmentNode
         limits.dropsUnderpriced = emulation.profile.dropsUnderpriced
-        limits.ranking =
-            emulation.profile.ordersByArrival ? .arrival : emulation.profile.ordersByFeeCap ? .feeCap : .tip
+        limits.ranking = emulation.profile.ordersByArrival ? .arrival : .tip
         (limits.checksBalances, limits.autominedMax) = (self.poolBalanceChecks, self.automineTransactionsMax ?? .max)
         limits.replacesAtAnyHigherPrice =
             emulation.profile.replacesAtAnyHigherPrice && self.limits[.poolReplacementPercent] == nil
@@ -103,4 +102,9 @@ extension RPCLimits {
 
 extension NodeConfiguration {
     package var timeouts: TimeoutPolicy { TimeoutPolicy(blockTime: self.blockTime, base: self.roundTimeout) }
+
+    var timestampSpacing: TimestampSpacing {
+        if self.allowEqualTimestamps { return .never }
+        return emulation.profile.spacesAllTimestamps ? .always : .onDemand
+    }
 }

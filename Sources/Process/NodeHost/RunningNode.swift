@@ -245,7 +245,8 @@ package struct RunningNode: Sendable {
         nodeSettings.skipsEmptyBlocks = settings.skipsEmptyBlocks
         nodeSettings.region = settings.geography.region(of: settings.name)
         nodeSettings.blobRetention = settings.blobRetention
-        nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
+        nodeSettings.timestampSpacing = settings.timestampSpacing
+        nodeSettings.revertKeepsClockOffset = settings.emulation.profile.revertKeepsClockOffset
         if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }
         return nodeSettings
     }

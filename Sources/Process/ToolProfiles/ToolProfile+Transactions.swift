@@ -2,8 +2,6 @@ public import Primitives
 
 // How anvil differs from geth and Hardhat in its pool, its fees and its gas estimates.
 extension ToolProfile {
-    /// Whether blocks rank transactions by their fee cap instead of their tip.
-    public var ordersByFeeCap: Bool { tool == .anvil }
     /// Whether a block drops the pending transactions whose fee cap is below the base fee.
     public var dropsUnderpriced: Bool { tool == .anvil }
     /// Whether dropping a transaction also drops those that need its nonce.

@@ -47,7 +47,7 @@ public struct ToolProfile: Sendable {
     /// Whether the genesis has the CREATE2 deployer, and the request contracts of Prague.
     public var hasGenesisContracts: Bool = false
     public var allowsSendersWithCode: Bool = false
-    /// Whether two blocks may have the same timestamp.
+    /// Whether a cheat code can give two blocks the same timestamp.
     public var sharesTimestamps: Bool = false
     /// `safe` is this many blocks behind the head, and `finalized` twice as many.
     public var slotsPerEpoch: UInt64 = 0

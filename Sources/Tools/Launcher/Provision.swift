@@ -57,6 +57,11 @@ public struct Provision: Sendable {
         checked.mnemonic = mnemonic
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
         checked.clockOffset = Int64(start) - Int64(timestampMilliseconds)
+        if manifest.emulation.profile.resumesAtPresent, manifest.continuation.start.lastBlock != nil,
+            manifest.fork == nil
+        {
+            checked.clockOffset = max(0, checked.clockOffset)
+        }
         var provision = Provision(checked, in: folder)
         if manifest.allowFaultInjection { provision.decisionKey = Secret(NodeKey().secret) }
         // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.

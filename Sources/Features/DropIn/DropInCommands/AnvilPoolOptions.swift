@@ -12,8 +12,11 @@ struct AnvilPoolOptions: ParsableArguments {
     var maxTransactions: UInt64?
     @Option(help: ArgumentHelp("How long automine waits for more transactions.", valueName: "milliseconds"))
     var transactionCoalescingWindow: UInt64?
+    @Flag(help: "Let blocks within one second share a timestamp.")
+    var allowEqualTimestamps: Bool = false
 
     func apply(to manifest: inout TestnetManifest) {
+        manifest.allowEqualTimestamps = allowEqualTimestamps
         manifest.gasPrice = gasPrice.map { UInt256($0) }
         manifest.poolBalanceChecks = !disablePoolBalanceChecks
         manifest.automineTransactionsMax = maxTransactions.map { max(1, Int(Int32(clamping: $0))) }

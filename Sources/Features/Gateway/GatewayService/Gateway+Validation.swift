@@ -20,7 +20,7 @@ enum ValidatedAccess: Equatable {
     /// The reads without a subject that are about the node's settings, the pool or the next transaction.
     private static let harmlessPrefixes: [String] = [
         "eth_", "klay_", "net_", "web3_", "txpool_", "personal_", "ots_", "rpc", "anvil_getAutomine",
-        "anvil_getBlobByHash", "anvil_getGenesisTime", "anvil_getIntervalMining",
+        "anvil_getBlobByHash", "anvil_getGenesisTime", "anvil_getIntervalMining", "anvil_getMiningPaused",
     ]
 
     init(_ call: GatewayCall) {

@@ -379,6 +379,10 @@ public final class SettingTable: Sendable {
         "gasPrice", .optional(.amount), default: nil, shownAs: #"the suggested tip; 1.875 gwei if `like` is `"anvil"`"#,
         traits: [.needsCheatCodes], "The result of `eth_gasPrice` on a hardfork before London")
 
+    public let allowEqualTimestamps: NodeSetting<Bool> = .init(
+        "allowEqualTimestamps", .bool, default: false, traits: [.needsCheatCodes],
+        "Blocks within one second share a timestamp, instead of running ahead of the clock")
+
     public let poolBalanceChecks: NodeSetting<Bool> = .init(
         "poolBalanceChecks", .bool, default: true, traits: [.needsCheatCodes],
         "If `false`, the pool accepts a transaction before its sender can pay for it")

@@ -10,7 +10,7 @@ private let reasons: [(names: [String], reason: String)] = [
         bothTools("dumpState") + bothTools("loadState") + bothTools("setCoinbase") + [
             "anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao", "anvil_setBlockTimestampInterval",
             "anvil_removeBlockTimestampInterval", "anvil_getLastBlockWallTime",
-            "anvil_setNextBlockParentBeaconBlockRoot",
+            "anvil_setNextBlockParentBeaconBlockRoot", "anvil_setPrevRandao",
         ], "this chain was created without overrides; create a new network"
     ),
     (bothTools("setMinGasPrice"), "EIP-1559 is active; the minimum tip is the limit poolTipMin in the manifest"),

@@ -55,8 +55,13 @@ final class BlocksOnDemand: Sendable {
 extension ChainQueries {
     /// How a development chain mines the block after `height`.
     package func miningMode(at height: Height) throws(RPCError) -> ChainClock.Rhythm {
-        let mode = ChainClock.Rhythm(try clockWord(DevelopmentOrder.rhythmSlot, at: height))
-        return mode == .configured ? cheatCodes.initialMining : mode
+        try selectedMiningMode(at: height).effective
+    }
+
+    /// The mode that the user has selected, which may be paused.
+    package func selectedMiningMode(at height: Height) throws(RPCError) -> ChainClock.Rhythm {
+        let mode: ChainClock.Rhythm = .init(try clockWord(DevelopmentOrder.rhythmSlot, at: height))
+        return mode.paused(false) == .configured ? cheatCodes.initialMining.paused(mode.isPaused) : mode
     }
 
     /// A word of the chain's clock, as the Development contract stores it.

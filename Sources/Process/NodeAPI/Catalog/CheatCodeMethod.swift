@@ -12,12 +12,14 @@ package enum CheatCodeMethod: String, CatalogMethod {
     case anvil_setERC20Allowance, anvil_setIntervalMining, anvil_setLoggingEnabled, anvil_setMinGasPrice
     case anvil_setNextBlockBaseFeePerGas, anvil_setNextBlockParentBeaconBlockRoot, anvil_setNextBlockPrevRandao
     case anvil_setNextBlockTimestamp, anvil_setNonce, anvil_setRpcUrl, anvil_setStorageAt, anvil_setTime
-    case anvil_stopImpersonatingAccount
+    case anvil_getMiningPaused, anvil_setMiningPaused, anvil_stopImpersonatingAccount
     case evm_mine, evm_revert, evm_setAutomine, evm_setIntervalMining, evm_snapshot
 
     package var declaredTraits: MethodTraits {
         switch self {
         case .anvil_getGenesisTime, .anvil_getIntervalMining, .anvil_getLastBlockWallTime, .anvil_nodeInfo: .init(.read)
+        case .anvil_getMiningPaused: .init(.read)
+        case .anvil_setMiningPaused: .init(.control)
         case .anvil_getAutomine: .init(.read, aliases: ["hardhat_getAutomine"])
         case .anvil_metadata: .init(.read, aliases: ["hardhat_metadata"])
         case .anvil_getBlobByHash: .init(.read, returns: .blobs)
@@ -47,7 +49,7 @@ package enum CheatCodeMethod: String, CatalogMethod {
         case .anvil_setLoggingEnabled: .init(.control, aliases: ["hardhat_setLoggingEnabled", "anvil_enableTraces"])
         case .anvil_setMinGasPrice: .init(.control, aliases: ["hardhat_setMinGasPrice"])
         case .anvil_setNextBlockBaseFeePerGas: .init(.control, aliases: ["hardhat_setNextBlockBaseFeePerGas"])
-        case .anvil_setNextBlockPrevRandao: .init(.control, aliases: ["hardhat_setPrevRandao"])
+        case .anvil_setNextBlockPrevRandao: .init(.control, aliases: ["hardhat_setPrevRandao", "anvil_setPrevRandao"])
         case .anvil_setNextBlockTimestamp: .init(.control, aliases: ["evm_setNextBlockTimestamp"])
         case .anvil_setNonce: .init(.control, aliases: ["hardhat_setNonce", "evm_setAccountNonce"])
         case .anvil_setStorageAt: .init(.control, aliases: ["hardhat_setStorageAt", "evm_setAccountStorageAt"])

@@ -33,6 +33,11 @@ package enum CheatCodeAPI {
         "Sets the block interval in seconds. With 0, blocks are mined only on request.",
         .required("seconds", .looseNumber), result: "null", confirmation)
 
+    package static let setMiningPaused: MethodDeclaration<Bool, Void> = .init(
+        CheatCodeMethod.anvil_setMiningPaused,
+        "Pauses or resumes automine and interval mining. Blocks can still be mined on request.",
+        .required("paused", .flagArgument), result: "null", confirmation)
+
     package static let addBalance: MethodDeclaration<(Address, UInt256), Void> = .init(
         CheatCodeMethod.anvil_addBalance, "Adds to the balance of an account, in peb.",
         .required("address", .addressArgument),

@@ -232,7 +232,7 @@ package struct GenesisReplacement: Sendable {
         try record.write(to: draft, configuredIn: folder)
         var names: [String] = Self.chainFiles + System.names(in: draft.path).filter { !Self.chainFiles.contains($0) }
         var data: [String] = []
-        let clockOffset: Int64 = Int64(genesis.timestampMilliseconds) - Int64(System.wallMilliseconds())
+        let clockOffset: Int64 = try clockOffset(of: genesis)
         for node in record.nodes {
             names.append(try draftConfiguration(of: node, for: genesis, clockOffset: clockOffset))
             data.append(try network.dataDirectory(of: node))
@@ -244,6 +244,14 @@ package struct GenesisReplacement: Sendable {
             try draftData(in: replacement.makeDraft(ofData: directory), from: source.map { "\($0)/\(node.name)" })
         }
         try replacement.commit(replacing: names, andContentsOf: data)
+    }
+
+    /// A chain without a time of its own follows the machine's clock exactly. Any other continues from its first block.
+    private func clockOffset(of genesis: Genesis) throws -> Int64 {
+        let hasOwnTime: Bool =
+            try genesis.origin != nil || genesis.start.stateFile != nil
+            || TestnetManifest(ChainBaseline(file: draft.baselinePath)).timestamp != nil
+        return hasOwnTime ? Int64(genesis.timestampMilliseconds) - Int64(System.wallMilliseconds()) : 0
     }
 
     private func shareChainFiles(of source: String, with target: String) throws {

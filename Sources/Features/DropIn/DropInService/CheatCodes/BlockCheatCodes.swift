@@ -44,14 +44,17 @@ func blockCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         "Makes each block's timestamp this many seconds later than its parent's.",
         [.required("seconds", .count)]
     ) { arguments throws(RPCError) in
-        try await context.apply(.timestampInterval(seconds: arguments.read(0, looseQuantity)))
+        let change: Override.Change = .timestampInterval(seconds: try arguments.read(0, looseQuantity))
+        try await context.apply(context.addingSteppedTimestamp(to: [change]))
     }
     let remove = RPCMethod(
         CheatCodeMethod.anvil_removeBlockTimestampInterval,
         "Lets timestamps follow the clock again, and returns whether an interval was set.", result: "true or false",
         .asking { _, writer throws(RPCError) in
             let wasSet = await context.cheatCodes.overrides?.clock().timestampInterval != nil
-            if wasSet { try await context.apply(.timestampInterval(seconds: nil)) }
+            if wasSet {
+                try await context.apply(context.addingSteppedTimestamp(to: [.timestampInterval(seconds: nil)]))
+            }
             writer.bool(wasSet)
         })
     return table + [remove]

@@ -12,7 +12,7 @@ import ToolProfiles
 
 /// The cheat codes that mine blocks, and that set when blocks are mined.
 func miningCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
-    mineMethods(context) + automineMethods(context) + intervalMethods(context)
+    mineMethods(context) + automineMethods(context) + intervalMethods(context) + pauseMethods(context)
 }
 
 /// The blocks that one call of `anvil_mine_detailed` returns.
@@ -44,8 +44,10 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
             if context.cheatCodes.overrides != nil {
                 if let usual = context.dialect(of: method.name).miningStep {
                     step = step ?? usual
-                } else if let step {
-                    first = [.timeIncrease(seconds: step)]
+                } else if let seconds {
+                    first = try await context.addingSteppedTimestamp(to: [.timeIncrease(seconds: seconds)])
+                    let interval: UInt64 = await context.cheatCodes.overrides?.clock().timestampInterval ?? 0
+                    step = seconds + interval
                 }
             }
             let tail: UInt64 = min(context.dialect(of: method.name).sealedTail, context.cheatCodes.tool.sealedTail)
@@ -62,7 +64,7 @@ private func automineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
         trueFor: tool.confirmsAutomine ? [CheatCodeAPI.setAutomine.name] : []
     ) { isOn throws(RPCError) in
         if tool.automineKeepsInterval, try context.isAutomining() == isOn { return }
-        try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
+        try await context.select(isOn ? .onDemand : .byHand)
     }
     return setters
         + CheatCodeMethod.anvil_getAutomine.withAliases.map { method in
@@ -83,7 +85,7 @@ private func intervalMethods(_ context: DevelopmentChain) -> [RPCMethod] {
                 throw .invalidArgument(0, "the interval is longer than a year")
             }
             if dialect.intervalKeepsAutomine, milliseconds == 0, try context.isAutomining() { return }
-            try await context.apply(.miningMode(milliseconds == 0 ? .byHand : .every(milliseconds)))
+            try await context.select(milliseconds == 0 ? .byHand : .every(milliseconds))
         }
     }
     let getter = RPCMethod(
@@ -91,7 +93,7 @@ private func intervalMethods(_ context: DevelopmentChain) -> [RPCMethod] {
         "Returns the block interval in whole seconds, or null if there is none.",
         result: "number or null",
         .reading { _, writer throws(RPCError) in
-            guard case .every(let milliseconds) = try context.miningMode(at: context.chain.headHeight) else {
+            guard case .every(let milliseconds) = try context.unpausedMode() else {
                 return writer.null()
             }
             writer.number(milliseconds / 1_000)
@@ -99,10 +101,32 @@ private func intervalMethods(_ context: DevelopmentChain) -> [RPCMethod] {
     return [getter] + setter(CheatCodeAPI.setIntervalSeconds) + setter(CheatCodeAPI.setIntervalMining)
 }
 
+private func pauseMethods(_ context: DevelopmentChain) -> [RPCMethod] {
+    let getter: RPCMethod = .init(
+        CheatCodeMethod.anvil_getMiningPaused, "Returns whether mining is paused.", result: "true or false",
+        .reading { _, writer throws(RPCError) in writer.bool(try context.isMiningPaused()) })
+    return [getter]
+        + context.cheatCode(CheatCodeAPI.setMiningPaused) { isPaused throws(RPCError) in
+            guard try context.isMiningPaused() != isPaused else { return }
+            try await context.apply(.miningMode(context.unpausedMode().paused(isPaused)))
+        }
+}
+
 private let intervalMillisecondsMax: UInt64 = 366 * 86_400_000
 
 extension DevelopmentChain {
-    fileprivate func isAutomining() throws(RPCError) -> Bool { try miningMode(at: chain.headHeight) == .onDemand }
+    fileprivate func isAutomining() throws(RPCError) -> Bool { try unpausedMode() == .onDemand }
+
+    fileprivate func isMiningPaused() throws(RPCError) -> Bool { try selectedMiningMode(at: chain.headHeight).isPaused }
+
+    fileprivate func unpausedMode() throws(RPCError) -> ChainClock.Rhythm {
+        try selectedMiningMode(at: chain.headHeight).paused(false)
+    }
+
+    /// A pause outlasts a change of the mode.
+    fileprivate func select(_ mode: ChainClock.Rhythm) async throws(RPCError) {
+        try await apply(.miningMode(mode.paused(isMiningPaused())))
+    }
 
     /// Mines as the options in argument 0 say, and returns the heights of the new blocks.
     fileprivate func mine(_ options: MiningOptions?, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {

@@ -37,7 +37,7 @@ extension DevelopmentChain {
         let kept: PendingWork? = try await keptWork(as: tool)
         let unrequested: Set<UInt64> = await unrequestedIDs()
         _ = try await eras.rollBack { [self] () throws(RPCError) in
-            let mode: ChainClock.Rhythm? = kept == nil ? nil : try miningMode(at: chain.headHeight)
+            let mode: ChainClock.Rhythm? = kept == nil ? nil : try selectedMiningMode(at: chain.headHeight)
             let request: RollbackRequest = try request(discarding: depth, except: unrequested, mining: mode)
             guard try clockWord(DevelopmentOrder.blocksDueSlot, at: request.height) == 0 else {
                 throw .server(
@@ -56,7 +56,7 @@ extension DevelopmentChain {
         let unrequested: Set<UInt64> = await unrequestedIDs()
         // Only the plan decides what the new blocks contain, so nothing is mined by itself meanwhile.
         let pauses: Bool = kept != nil || !plan.blocks.isEmpty
-        let mode: ChainClock.Rhythm = try miningMode(at: chain.headHeight)
+        let mode: ChainClock.Rhythm = try selectedMiningMode(at: chain.headHeight)
         let receipt: RollbackReceipt? = try await eras.rollBack { [self] () throws(RPCError) in
             try request(discarding: plan.depth, except: unrequested, mining: pauses ? .byHand : nil)
         }
@@ -109,6 +109,7 @@ extension DevelopmentChain {
     {
         var request: RollbackRequest = try request(discarding: depth, except: unrequested)
         if let mode { request.restoring.append(.miningMode(mode)) }
+        try restartClock(in: &request)
         return request
     }
 }

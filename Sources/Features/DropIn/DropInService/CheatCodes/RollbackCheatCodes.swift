@@ -46,7 +46,7 @@ extension DevelopmentChain {
     {
         guard height <= chain.headHeight else { throw .headerNotFound }
         return try reading { () throws(ChainReadError) in try chain.overrides(above: height) }
-            .filter { $0.isLasting && !unrequested.contains($0.id) }.map(\.change)
+            .filter { $0.isLasting && $0.change != .equalTimestamp && !unrequested.contains($0.id) }.map(\.change)
     }
 
     /// It restores the cheat codes that were used while the last kept block was the head.

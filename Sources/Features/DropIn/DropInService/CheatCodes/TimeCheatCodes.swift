@@ -81,7 +81,8 @@ extension DevelopmentChain {
             try await apply(.timeIncrease(seconds: sum))
         } else if sum > 0 {
             let starts: StrideTo<UInt64> = stride(from: 0, to: sum, by: Int(Override.secondsMax))
-            try await apply(starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) })
+            let increases: [Override.Change] = starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) }
+            try await apply(addingSteppedTimestamp(to: increases))
         }
         return try await clockOffset() / 1_000
     }
@@ -90,17 +91,66 @@ extension DevelopmentChain {
     fileprivate func setTime(_ time: UInt64) async throws(RPCError) -> UInt64 {
         // A larger time is in milliseconds, as Ganache takes it.
         let (wanted, now) = (time > Override.timestampMax ? time / 1_000 : time, try await currentTime())
+        let latest: UInt64 = try head().header.timestamp
+        if wanted >= latest, let interval = await cheatCodes.overrides?.clock().timestampInterval {
+            try await apply(.timestamp(seconds: wanted + interval))
+            return wanted - min(wanted, now)
+        }
         guard wanted <= now else {
             _ = try await increaseTime(by: wanted - now)
             return wanted - now
         }
+        if wanted == latest, cheatCodes.tool.sharesTimestamps, cheatCodes.overrides != nil {
+            try await apply(clockChange(to: wanted), .equalTimestamp)
+            return 0
+        }
         // A client that passes the current time may have read it in the previous second.
         guard wanted + 1 < now else { return 0 }
-        guard cheatCodes.overrides != nil, try wanted >= head().header.timestamp else {
+        guard cheatCodes.overrides != nil, wanted >= latest else {
             throw .server("the clock cannot be set back from \(now) to \(wanted): revert to a snapshot instead")
         }
-        let base = (rhythm?.clock() ?? 0) &+ (try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
-        try await apply(.clockOffset(milliseconds: Int64(bitPattern: (wanted * 1_000) &- base)))
+        try await apply(clockChange(to: wanted))
         return 0
+    }
+
+    /// The change with which the chain's clock reads `seconds` at this moment.
+    private func clockChange(to seconds: UInt64) throws(RPCError) -> Override.Change {
+        let base: UInt64 = (rhythm?.clock() ?? 0) &+ (try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
+        return .clockOffset(milliseconds: Int64(bitPattern: (seconds * 1_000) &- base))
+    }
+
+    /// Makes the clock continue from the last kept block, if the nodes do not do that after every rollback.
+    func restartClock(in request: inout RollbackRequest) throws(RPCError) {
+        guard cheatCodes.tool.revertKeepsClockOffset, cheatCodes.overrides != nil,
+            try miningMode(at: chain.headHeight).waits
+        else { return }
+        guard let block = try blocks.block(at: request.height) else { throw .headerNotFound }
+        request.restoring.removeAll { if case .clockOffset = $0 { true } else { false } }
+        request.restoring.insert(try clockChange(to: block.block.header.timestamp), at: 0)
+    }
+
+    /// The chain's rules ignore the clock while a timestamp interval is set. So this appends the timestamp that
+    /// includes the pending time increases, unless the client has set one.
+    func addingSteppedTimestamp(to changes: [Override.Change]) async throws(RPCError) -> [Override.Change] {
+        try check(changes)
+        guard let service = cheatCodes.overrides else { return changes }
+        let before: UInt64? = await service.clock().timestampInterval
+        var after: UInt64? = before
+        for case .timestampInterval(let seconds) in changes { after = seconds }
+        let isTimestampSet: Bool = try overridden(above: chain.headHeight).timestamp != nil
+        guard after != nil || isTimestampSet else { return changes }
+        let work: PendingWork = await service.pendingWork()
+        let latest: UInt64 = try head().header.timestamp
+        func stepped(_ changes: [Override.Change], by interval: UInt64?) -> UInt64? {
+            var increase: UInt64 = 0
+            for case .timeIncrease(let seconds) in changes { increase += seconds }
+            return increase == 0 ? nil : latest + (interval ?? 0) + increase
+        }
+        var pending: UInt64?
+        for case .timestamp(let seconds) in work.changes { pending = seconds }
+        guard pending == nil || pending == stepped(work.changes, by: before),
+            let timestamp = stepped(work.changes + changes, by: after)
+        else { return changes }
+        return changes + [.timestamp(seconds: timestamp)]
     }
 }

@@ -63,7 +63,7 @@ final class ChainReplacer: Sendable {
     func replace(
         with next: NextChain, then changes: [Override.Change] = [], confirm: @Sendable () async throws -> Void = {}
     ) async throws {
-        let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
+        let mode: ChainClock.Rhythm = try context.selectedMiningMode(at: context.chain.headHeight)
         note(try await replaceFiles(with: next, after: confirm).map { "loaded state: \($0)" })
         let changes: [Override.Change] = changes + (mode == context.cheatCodes.initialMining ? [] : [.miningMode(mode)])
         if !changes.isEmpty, context.cheatCodes.overrides != nil {

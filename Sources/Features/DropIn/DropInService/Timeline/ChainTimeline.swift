@@ -128,12 +128,14 @@ final class ChainTimeline: Sendable {
     }
 
     private func rollBackToFirstBlock(by eras: any RollbackService) async throws {
+        let followsRealTime: Bool = node.settings.clockOffset == 0 && node.chain.genesis.origin == nil
         _ = try await eras.rollBack { [context] () throws(RPCError) in
             var request: RollbackRequest = try context.request(keeping: context.firstHeight)
-            let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
+            let mode: ChainClock.Rhythm = try context.selectedMiningMode(at: context.chain.headHeight)
             if context.cheatCodes.overrides != nil, mode != context.cheatCodes.initialMining {
                 request.restoring = [.miningMode(mode)]
             }
+            if !followsRealTime { try context.restartClock(in: &request) }
             return request
         }
         try node.loadNotes.clear()
