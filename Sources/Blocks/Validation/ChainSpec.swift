@@ -29,6 +29,8 @@ public struct ChainSpec: Sendable {
     public var succession: Succession?
     /// How time passes above a block, on chains for development; nil where it passes by itself.
     public var timekeeper: Timekeeper?
+    /// Once one of them is not zero, proposers derive no blocks.
+    package var deadlineCounters: [DeadlineCounter] = []
     /// The decisions by which the chain went on from a block of its past.
     public var eras: Eras
     /// Nil unless the chain is a fork. A node connects it to the origin.

@@ -54,5 +54,9 @@ private func assemble(_ context: ChainContext) -> ChainSpec {
         closing: { block, destroyed in closingCalls.flatMap { $0(block, destroyed) } })
     spec.connectGovernance()
     spec.connectMailbox()
+    spec.deadlineCounters =
+        (context.rules.hasCourt ? [DeadlineCounter(slot: CourtStorage.countSlot, of: SystemAddress.court)] : [])
+        + (context.rules.canHaveChildren
+            ? [DeadlineCounter(slot: RegistryABI.childCountSlot, of: SystemAddress.chainRegistry)] : [])
     return spec
 }

@@ -17,8 +17,8 @@ package struct MiningSchedule: Sendable {
         (remaining, self.step, self.first) = (blocks, step, first)
     }
 
-    /// Takes back the end of the latest batch, which was not requested. It consists of single blocks.
-    package mutating func takeBack(_ changes: some Collection<Override.Change>) { remaining += UInt64(changes.count) }
+    /// Takes back blocks of the latest batch that were not mined.
+    package mutating func takeBack(blocks: UInt64) { remaining += blocks }
 
     /// The overrides of the next batch. Pass a barrier before each.
     ///

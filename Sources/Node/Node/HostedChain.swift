@@ -36,6 +36,7 @@ public struct HostedChain<Ledger: LedgerReader> {
     ) -> Result<ValidatedBlock, BuildFailure> {
         guard request.ancestry.parentHash == head else { return .failure(BuildFailure("the chain head has changed")) }
         do {
+            let request: BuildRequest = try request.limitingRun(reading: ledger, on: spec)
             return .success(try executor.build(request, reading: ledger, on: spec, elapsed: elapsed))
         } catch {
             return .failure(BuildFailure("\(error)"))

@@ -15,6 +15,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import rlp
 from eth_account import Account
 from eth_utils import keccak
 
@@ -190,6 +191,16 @@ def rangers_outrun_cheat_codes(place):
         node.ask("anvil_mine", 2 * WINDOW, 0)
         node.ask("evm_mine", node.eth.get_block("latest")["timestamp"] + 100)
         expect_refuted(2)
+
+        # A request for 1,000 derived blocks, 10 s apart, reaches the proposer after the block of a claim.
+        claim()
+        node.ask("evm_mine")
+        number, start = calls.count().call(), node.eth.block_number
+        node.ask("testnet_repeatCheatCodes", ["0x" + rlp.encode([14, [10], 1_000]).hex()])
+        node.wait("the block of the request", lambda: node.eth.block_number > start)
+        expect(node.eth.block_number == start + 1, "a run has followed a claim")
+        node.ask("anvil_mine", 2 * WINDOW, 10)
+        expect_refuted(number)
 
         # The blocks of the challenge period pass before mining becomes manual.
         node.ask("evm_setAutomine", True)

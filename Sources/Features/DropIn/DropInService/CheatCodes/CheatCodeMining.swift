@@ -54,19 +54,30 @@ extension DevelopmentChain {
                 try await cheatCodes.barrier?.waitForTransactions()
             }
             if last > 0 { chainLimit = try await runLengthMax(after: last) }
+            if schedule.remaining > Self.slowBlocksMax, try !mayDeriveBlocks() {
+                throw .server(
+                    "mining has stopped at block \(chain.headHeight): with a claim in the court or a child chain, "
+                        + "one call can mine at most \(Self.slowBlocksMax.grouped) blocks")
+            }
             let runStep: UInt64 = await service.clock().timestampInterval ?? (mode.waits ? 1 : 0)
             var batch: ArraySlice<Override.Change> =
                 schedule.nextBatch(chainLimit: chainLimit, serviceLimit: serviceLimit, runStep: runStep)[...]
             // Any transaction can start a deadline, so the services are asked again after a block that has one.
             let isWatched: Bool = serviceLimit != nil || cheatCodes.barrier?.hasRangers == true
             while !batch.isEmpty {
-                let part: ArraySlice<Override.Change> = isWatched ? batch.throughFirstSingleBlock : batch
-                last = try await mine(by: Array(part), service)
+                let part: ArraySlice<Override.Change> = isWatched ? batch.throughFirstMining : batch
+                let mined: (last: Height, omitted: UInt64) = try await mine(by: Array(part), service)
+                last = mined.last
                 batch.removeFirst(part.count)
+                schedule.takeBack(blocks: mined.omitted)
+                guard mined.omitted == 0 else { break }
+                // The proposer of a whole run has found no deadline.
+                if case .mine(_, run: 1...)? = part.last { continue }
                 guard try areEmpty(after: checked, through: last) else { break }
                 checked = last
             }
-            schedule.takeBack(batch)
+            // What is left of a batch consists of single blocks.
+            schedule.takeBack(blocks: UInt64(batch.count))
             checked = chain.headHeight
             if serviceLimit != nil || schedule.remaining > 0 {
                 serviceLimit = try await cheatCodes.barrier?.waitForServices()
@@ -103,55 +114,52 @@ extension DevelopmentChain {
         return max(room ?? .max, MiningSchedule.sealedBlocksMax)
     }
 
-    /// The first height above `head` from which a vote changes a parameter. A run has the same ones throughout.
     private func nextVotedChange(after head: Height) throws(RPCError) -> Height? {
-        func read(_ slot: UInt256) throws(RPCError) -> UInt256 { try word(slot, of: SystemAddress.council, at: head) }
-        var heights: [Height] = []
-        for parameter in ChainParameter.allCases {
-            let terms = ParameterTerms(of: parameter)
-            for index in (0..<(try terms.count(reading: read))).reversed() {
-                let first = try terms.term(index, reading: read).first
-                guard first > head else { break }
-                heights.append(first)
-            }
+        guard case .own(let spec) = profile.rules else { return nil }
+        return try spec.nextVotedChange(after: head) { (contract, slot) throws(RPCError) in
+            try word(slot, of: contract, at: head)
         }
-        return heights.min()
     }
 
-    /// Anybody may run a challenger or a relayer, and no barrier knows those. A run would pass all their deadlines at once.
+    /// The proposer of a run decides by the state of its parent. This only avoids requests that it would shorten.
     private func mayDeriveBlocks() throws(RPCError) -> Bool {
-        guard case .own(let spec) = profile.rules, spec.rules.allowsEmptyRuns else { return false }
-        for contract in [SystemAddress.chainRegistry, SystemAddress.court] {
-            // Not `hasStorage`: it reads the tries, which a node lacks that has sealed a wrong state root.
-            do throws(ChainReadError) {
-                guard try chain.slots(of: contract, at: chain.headHeight, countMax: 1).isEmpty else { return false }
-            } catch {
-                guard case .notRetained = error else { throw error.inRPCTerms }
-                return false
-            }
+        guard case .own(let spec) = profile.rules else { return false }
+        return try spec.mayDeriveBlocks { (contract, slot) throws(RPCError) in
+            try word(slot, of: contract, at: chain.headHeight)
         }
-        return true
     }
 
-    /// - Returns: The height of the block that applies the last change.
-    private func mine(by changes: [Override.Change], _ service: any OverrideService) async throws(RPCError) -> Height {
+    /// - Returns: The height of the block that applies the last change, and how many blocks of a run its proposer has
+    ///   omitted.
+    private func mine(
+        by changes: [Override.Change], _ service: any OverrideService
+    ) async throws(RPCError) -> (last: Height, omitted: UInt64) {
         let rollbackCount = chain.rollbacks.count
-        guard let id = try await submit(changes, to: service).last else { throw .internalError("nothing to mine") }
-        while true {
-            let head = chain.headHeight
-            if let height = await service.height(ofOverride: id), height <= head { return height }
-            guard chain.rollbacks.count == rollbackCount else {
-                throw .server("the chain was rolled back while mining")
+        let ids: [UInt64] = try await submit(changes, to: service)
+        func waitForHeight(of id: UInt64) async throws(RPCError) -> Height {
+            while true {
+                let head = chain.headHeight
+                if let height = await service.height(ofOverride: id), height <= head { return height }
+                guard chain.rollbacks.count == rollbackCount else {
+                    throw .server("the chain was rolled back while mining")
+                }
+                try await waitForBlock(head + 1)
             }
-            try await waitForBlock(head + 1)
         }
+        var omitted: UInt64 = 0
+        for case (let id, .mine(_, let run)) in zip(ids, changes) where run > 0 {
+            let height: Height = try await waitForHeight(of: id)
+            let sealed: [Override] = try reading { () throws(ChainReadError) in try chain.overrides(at: height) }
+            if case .mine(_, let derived)? = sealed.last?.change { omitted += run - min(run, derived) }
+        }
+        guard let id = ids.last else { throw .internalError("nothing to mine") }
+        return (try await waitForHeight(of: id), omitted)
     }
 }
 
 extension ArraySlice<Override.Change> {
-    /// A run has no transactions, so it stays with the block after it.
-    fileprivate var throughFirstSingleBlock: ArraySlice<Override.Change> {
-        let end: Index? = firstIndex { if case .mine(_, run: 0) = $0 { true } else { false } }
+    fileprivate var throughFirstMining: ArraySlice<Override.Change> {
+        let end: Index? = firstIndex { if case .mine = $0 { true } else { false } }
         return end.map { self[...$0] } ?? self
     }
 }
