@@ -34,15 +34,13 @@ package struct CallTree {
     }
 
     private(set) var root: Call
-    /// Events of the receipt that cannot be assigned to one call.
+    /// Events of the receipt that no call has emitted: a shard adds some after the outermost call.
     private(set) var otherEvents: [LogRecord] = []
     package var catalog: ABICatalog
     /// The accounts that were called or created.
     package var targets: [Address] { Set(root.targets).sorted() }
 
-    /// - Parameters:
-    ///   - trace: The result of callTracer with `withLog`.
-    ///   - receiptLogs: They include the events of native contracts, which no opcode emits and callTracer lacks.
+    /// - Parameter trace: The result of callTracer with `withLog`.
     package init(trace: JSONValue, receiptLogs: [JSONValue], catalog: ABICatalog) throws(CallDecodingError) {
         let logs: [LogRecord]
         do throws(JSONMismatch) {
@@ -51,22 +49,10 @@ package struct CallTree {
         } catch {
             throw CallDecodingError("the node's trace is invalid: \(error)")
         }
-        var (emitters, callCounts) = (Set<Address>(), [Address: Int]())
-        root.survey(&emitters, &callCounts)
-        var assigned: [Address: [LogRecord]] = [:]
-        // The trace has the transfers of calls (EIP-7708), but not those that native contracts make.
-        var traced: [LogRecord: Int] = Dictionary(root.coinTransfers.map { ($0, 1) }, uniquingKeysWith: +)
-        for log in logs where log.isCoinTransfer {
+        var traced: [LogRecord: Int] = Dictionary(root.events.map { ($0, 1) }, uniquingKeysWith: +)
+        for log in logs {
             if traced[log, default: 0] > 0 { traced[log, default: 0] -= 1 } else { otherEvents.append(log) }
         }
-        for log in logs where !log.isCoinTransfer && !emitters.contains(log.address) {
-            if callCounts[log.address] == 1 {
-                assigned[log.address, default: []].append(log)
-            } else {
-                otherEvents.append(log)
-            }
-        }
-        if !assigned.isEmpty { root = root.adding(assigned) }
     }
 }
 
@@ -89,36 +75,13 @@ extension CallTree.Call {
         for call in calls { steps.append(.call(try Self(call))) }
     }
 
-    /// Collects, outside of failed calls, the contracts with traced events and how often each contract could emit one.
-    fileprivate func survey(_ emitters: inout Set<Address>, _ callCounts: inout [Address: Int]) {
-        guard error == nil else { return }
-        if type == "CALL", let to { callCounts[to, default: 0] += 1 }
-        for step in steps {
-            switch step {
-            case .call(let call): call.survey(&emitters, &callCounts)
-            case .event(let log): emitters.insert(log.address)
-            }
-        }
-    }
-
-    fileprivate var coinTransfers: [LogRecord] {
+    fileprivate var events: [LogRecord] {
         steps.flatMap { step -> [LogRecord] in
             switch step {
-            case .call(let call): call.coinTransfers
-            case .event(let log): log.isCoinTransfer ? [log] : []
+            case .call(let call): call.events
+            case .event(let log): [log]
             }
         }
-    }
-
-    /// Appends the events of each contract to the call of it that `survey` counted.
-    fileprivate func adding(_ events: [Address: [LogRecord]]) -> Self {
-        guard error == nil else { return self }
-        var copy = self
-        for index in steps.indices {
-            if case .call(let call) = steps[index] { copy.steps[index] = .call(call.adding(events)) }
-        }
-        if type == "CALL", let to { copy.steps += events[to, default: []].map { .event($0) } }
-        return copy
     }
 }
 

@@ -21,6 +21,23 @@ private struct Forwarder: NativeContract {
     }
 }
 
+/// Logs and calls 0xbb three times, and reverts the second time.
+private struct Announcer: NativeContract {
+    func price(ofInput byteCount: Int) -> Gas { 0 }
+
+    func run<State: StateReader>(
+        _ call: NativeCall, in journal: inout Journal<State>, gas: inout GasMeter
+    ) throws(NativeFailure<State.Failure>) -> Bytes {
+        for turn: UInt8 in 1...3 {
+            let checkpoint: Checkpoint = journal.checkpoint()
+            journal.log(LogRecord(address: call.address, topics: [], data: [turn]))
+            _ = try Forwarder().run(call, in: &journal, gas: &gas)
+            if turn == 2 { journal.revert(to: checkpoint) }
+        }
+        return []
+    }
+}
+
 @Suite
 struct `Whoever watches a native contract` {
     @Test
@@ -45,5 +62,23 @@ struct `Whoever watches a native contract` {
         _ = journal.run(message, in: environment, on: Machine(), tracer: &steps)
         let depths = Set(steps.entries.map(\.depth))
         #expect(depths == [0, 2, 3])
+    }
+
+    @Test(arguments: [false, true])
+    func `sees its logs between its calls, except for those that it reverts`(onlyOutermost: Bool) throws {
+        var state: TableState = TableState()
+        state.set(.numbered(0xdd), nonce: 1, code: [0xfe])
+        state.set(.numbered(0xbb), nonce: 1, code: try assemble("0 0 LOG0 STOP"))
+        var journal: Journal<TableState> = Journal(state)
+        let natives: NativeContracts = NativeContracts([.numbered(0xdd): Announcer()])
+        let environment: Environment = Environment(block: .sample(), origin: .numbered(0xee), natives: natives)
+        let message: CallMessage = CallMessage(caller: .numbered(0xee), target: .call(.numbered(0xdd)), gas: 200_000)
+        var tracer: CallTracer = CallTracer(CallTracer.Options(logs: true, onlyOutermost: onlyOutermost))
+        _ = journal.run(message, in: environment, on: Machine(), tracer: &tracer)
+        let native: CallTracer.Call = try #require(tracer.outermost)
+        #expect(native.logs.map(\.record.data) == [[1], [3]])
+        #expect(native.logs.map(\.position) == (onlyOutermost ? [0, 0] : [0, 2]))
+        #expect(native.calls.map(\.logs.count) == (onlyOutermost ? [] : [1, 0, 1]))
+        #expect(journal.closeTransaction().logs.map(\.data) == [[1], [], [3], []])
     }
 }

@@ -105,16 +105,15 @@ struct CallTreeTests {
         #expect(Self.lines(tree).last == "  └─ ← [Revert] " + expected)
     }
 
-    @Test func `an event of a native contract goes into its call only if no other call can have emitted it`() throws {
-        let event = Self.log("Sold(string,uint8)", [1], [.uint(2)], of: Self.native)
-        let (good, failed) = (Self.call([], to: Self.native), Self.call([], to: Self.native, error: "out of gas"))
-        func eventCounts(_ calls: [JSONValue]) throws -> [Int?] {
-            let json = JSONObject(try Self.tree(Self.call([], calls: calls), receiptLogs: [event]).jsonFields)
-            let inCalls: [Int?] = try #require(json["call"]?["steps"]?.array).map { $0["steps"]?.array?.count }
-            return inCalls + [json["otherEvents"]?.array?.count]
+    @Test func `an event of the receipt is listed apart only if the trace lacks it`() throws {
+        let event: JSONValue = Self.log("Sold(string,uint8)", [1], [.uint(2)], of: Self.native)
+        let trace: JSONValue = Self.call([], calls: [Self.call([], to: Self.native, logs: [event])])
+        for count in 1...2 {
+            let tree: CallTree = try Self.tree(trace, receiptLogs: Array(repeating: event, count: count))
+            let json: JSONObject = JSONObject(tree.jsonFields)
+            #expect(json["call"]?["steps"]?.array?.map { $0["steps"]?.array?.count } == [1])
+            #expect(json["otherEvents"]?.array?.count == count - 1)
         }
-        #expect(try eventCounts([failed, good]) == [0, 1, 0])
-        #expect(try eventCounts([good, good]) == [0, 0, 1])
     }
 
     @Test func `other documents have no ABI, and malformed ones are errors`() throws {

@@ -32,6 +32,10 @@ struct TimedTracer<Base: Tracer>: Tracer {
         if !isLate { base.end(result) }
     }
 
+    mutating func changeLogs(_ change: NativeLogChange) {
+        if !isLate { base.changeLogs(change) }
+    }
+
     private mutating func look() {
         stepsToLook = Self.stepsBetweenLooks
         if !isLate { isLate = limit.isOver }

@@ -50,4 +50,10 @@ public struct TracerGroup: Tracer {
         vm?.end(result)
         opcodeGas?.end(result)
     }
+
+    public mutating func changeLogs(_ change: NativeLogChange) {
+        calls?.changeLogs(change)
+        flatCalls?.changeLogs(change)
+        conduct?.changeLogs(change)
+    }
 }

@@ -26,6 +26,7 @@ extension Journal {
             var tracer = NoTracer()
             return try run(message, in: environment, on: machine, tracer: &tracer)
         }
+        watcher.contractCalls(at: overlay.logs.mark)
         return try run(message, in: environment, on: machine, tracer: &watcher)
     }
 

@@ -63,7 +63,13 @@ public struct Journal<State: StateReader>: ~Copyable {
     ) throws(State.Failure) {
         let source: Int = try loaded(payer)
         let target: Int = try loaded(recipient)
-        guard fork < .amsterdam else { return overlay.transferWithLog(amount, from: source, to: target) }
+        guard fork < .amsterdam else {
+            let mark: LogBook.Mark = overlay.logs.mark
+            overlay.transferWithLog(amount, from: source, to: target)
+            guard overlay.logs.mark.entries > mark.entries else { return }
+            innerTracer?.contractLogs(LogRecord(transferOf: amount, from: payer, to: recipient), at: mark)
+            return
+        }
         overlay.debit(source, amount)
         overlay.credit(target, amount)
     }
@@ -156,6 +162,7 @@ public struct Journal<State: StateReader>: ~Copyable {
     /// - Precondition: It has at most four topics.
     public mutating func log(_ log: LogRecord) {
         precondition(log.topics.count <= 4, "a log has at most four topics")
+        innerTracer?.contractLogs(log, at: overlay.logs.mark)
         let topics = log.topics + Array(repeating: .zero, count: 4 - log.topics.count)
         unsafe log.data.withUnsafeBytes { data in
             unsafe overlay.logs.append(
@@ -177,6 +184,7 @@ public struct Journal<State: StateReader>: ~Copyable {
 
     /// Undoes every write, log and refund since `checkpoint`. What was accessed stays accessed, but costs as if not.
     public mutating func revert(to checkpoint: Checkpoint) {
+        innerTracer?.contractReverts(to: checkpoint.logs)
         overlay.revert(to: checkpoint)
     }
 

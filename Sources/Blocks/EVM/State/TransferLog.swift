@@ -25,15 +25,17 @@ extension Overlay {
 
 extension TracedCall {
     /// The log of its value in the receipt. Nil if there is none.
-    var transferLog: LogRecord? {
-        guard logsTransfer else { return nil }
-        let topics = TransferLog.topics(from: caller, to: target)
-        return LogRecord(
-            address: TransferLog.systemAddress, topics: [topics.0, topics.1, topics.2], data: value.bigEndianBytes)
-    }
+    var transferLog: LogRecord? { logsTransfer ? LogRecord(transferOf: value, from: caller, to: target) : nil }
 }
 
 extension LogRecord {
+    /// EIP-7708
+    init(transferOf value: UInt256, from payer: Address, to recipient: Address) {
+        let topics = TransferLog.topics(from: payer, to: recipient)
+        self.init(
+            address: TransferLog.systemAddress, topics: [topics.0, topics.1, topics.2], data: value.bigEndianBytes)
+    }
+
     /// Whether the chain itself has logged a transfer of its coin, which is no event of a contract (EIP-7708).
     public var isCoinTransfer: Bool { address == TransferLog.systemAddress }
 }

@@ -143,6 +143,21 @@ public struct CallTracer: Tracer, Sendable {
         }
     }
 
+    public mutating func changeLogs(_ change: NativeLogChange) {
+        guard options.logs, skipped == 0, let last = open.indices.last else { return }
+        switch change {
+        case .added(let record):
+            open[last].pendingLog = record
+            settleLog()
+        case .reverted(let logs, let calls):
+            // A truncated trace may lack some of them.
+            open[last].call.logs.removeLast(min(logs, open[last].call.logs.count))
+            for index in open[last].call.calls.indices.suffix(calls) {
+                open[last].call.calls[index].dropLogs(within: true)
+            }
+        }
+    }
+
     private mutating func take(_ size: Int) -> Bool {
         guard size <= limits.bytesMax - bytes else { return false }
         bytes += size

@@ -104,6 +104,8 @@ public struct ERC7562Tracer: Tracer, Sendable {
         everCreated.insert(address)
     }
 
+    public mutating func changeLogs(_ change: NativeLogChange) { calls.changeLogs(change) }
+
     public mutating func step(_ step: borrowing TracedStep) {
         calls.step(step)
         guard !isFull, let place = open.last?.place else { return }

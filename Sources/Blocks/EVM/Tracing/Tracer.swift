@@ -8,6 +8,19 @@ public protocol Tracer {
     mutating func step(_ step: borrowing TracedStep)
     /// The innermost call or creation that is open has ended.
     mutating func end(_ result: TracedResult)
+    /// The native contract of the innermost open call has changed the transaction's logs. It has no opcodes to show that.
+    mutating func changeLogs(_ change: NativeLogChange)
+}
+
+extension Tracer {
+    public mutating func changeLogs(_ change: NativeLogChange) {}
+}
+
+/// What a native contract does to the logs of a transaction.
+public enum NativeLogChange: Hashable, Sendable {
+    case added(LogRecord)
+    /// It continues after undoing this many of its own latest logs, and all logs of this many of its latest calls.
+    case reverted(logs: Int, calls: Int)
 }
 
 /// A call or a creation as it begins.
