@@ -78,7 +78,10 @@ extension ByzantineNode {
             guard let edit, height == node.tail.height + 1, let block = block?.block else { return false }
             // The honest node would not propose a block for another place in the chain, or for a round that has ended.
             let isLate: Bool = node.consensus.round > round && maySendLate(edit)
-            guard isLate || block.number != height || block.header.parentHash != node.tail.hash else { return false }
+            guard isLate || block.number != height || block.header.parentHash != node.tail.hash else {
+                examineUnsent(block, round: round)
+                return false
+            }
             var vote: Vote = .proposal(of: block, round: round)
             vote.height = height
             // Validators pass on only the proposals that they reject in their round.

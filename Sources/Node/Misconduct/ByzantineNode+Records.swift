@@ -66,6 +66,13 @@ extension ByzantineNode {
         perform(.examine(node.examination(of: proposal, isKnown: false)))
     }
 
+    /// A sole validator sends its proposal to nobody, so its block is examined as soon as it is built.
+    mutating func examineUnsent(_ block: Block, round: UInt64) {
+        guard stage?.committee.count == 1, councilNumbers(nil).isEmpty else { return }
+        let vote: SignedVote = signed(.proposal(of: block, round: round))
+        examineOwn(Proposal(vote: vote, block: block, roundChanges: [], prepares: []))
+    }
+
     /// Returns false if the honest node has asked for this result.
     mutating func finishExaminingOwn(_ proposal: Proposal, _ result: ExaminationResult) -> Bool {
         guard let injection = ownProposals.removeValue(forKey: proposal.vote) else { return false }

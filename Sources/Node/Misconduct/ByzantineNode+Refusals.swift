@@ -1,4 +1,4 @@
-import Chain
+public import Chain
 public import FaultCatalog
 import Node
 public import Primitives
@@ -9,9 +9,23 @@ extension ByzantineNode {
     private static var reach: Height { 1_000_000 }
 
     /// Why `injection` would come to nothing, or nil.
-    public func refusal(of injection: Injection) -> String? {
-        refusalOfForm(injection) ?? refusalOfTime(injection) ?? refusalOfColluders(injection) ?? refusalOfPeople(
-            injection) ?? refusalOfClash(injection)
+    ///
+    /// - Parameter rewards: Those at its height. Nil for those of the genesis.
+    public func refusal(of injection: Injection, under rewards: RewardTerms? = nil) -> String? {
+        if let reason = refusalOfForm(injection) { return reason }
+        if injection.fault == .wrongReward, !paysProposer(under: rewards ?? RewardTerms(node.rules)) {
+            return "proposers of this chain get no block reward, and this fault does not redirect tips"
+        }
+        return refusalOfTime(injection) ?? refusalOfColluders(injection) ?? refusalOfPeople(injection)
+            ?? refusalOfClash(injection)
+    }
+
+    /// Whether the calls that end a block pay its proposer. In an economy, they also divide the fees.
+    private func paysProposer(under rewards: RewardTerms) -> Bool {
+        let rules: ChainRules = node.rules
+        if rules.rewardToken != nil { return true }
+        guard rules.economy == nil else { return !rewards.blockReward.isZero || !rules.hasFixedBaseFee }
+        return !rewards.blockReward.isZero && rewards.split.proposer > 0
     }
 
     private func refusalOfForm(_ order: Injection) -> String? {
@@ -31,9 +45,6 @@ extension ByzantineNode {
         if fault == .custom { return refusalOfFile(order) }
         if fault == .censorship { return refusalOfCensorship(order) }
         let rules = node.rules
-        if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee, rules.rewardToken == nil {
-            return "the genesis of this chain has no block reward, and this fault does not redirect tips"
-        }
         if fault.needsBlobs, rules.blobs == nil { return "blob transactions are not enabled on this chain" }
         if fault.row.requires == .blobSender, sponsor == nil {
             return "this fault needs a development account to send a blob, but this node has none unlocked"

@@ -14,10 +14,12 @@ import Waiting
 // Arms, cancels and records injections.
 extension Host {
     /// Arms the injection at its effective height, or says why it cannot take effect.
-    func inject(_ request: Injection, onlyChecking: Bool) -> Result<ScheduledFault, FaultRefusal> {
+    func inject(
+        _ request: Injection, under rewards: RewardTerms?, onlyChecking: Bool
+    ) -> Result<ScheduledFault, FaultRefusal> {
         let injection: Injection = request.identified(in: era)
         let effective: Injection = injection.moved(to: byzantine.effectiveHeight(of: injection))
-        if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
+        if let reason = byzantine.refusal(of: effective, under: rewards) { return .failure(FaultRefusal(reason)) }
         var response: ScheduledFault = .init(effective.record(at: node.address, in: era))
         response.initiator = byzantine.initiator(of: effective)
         response.isTooLate = byzantine.isTooLateToInitiate(effective)

@@ -43,7 +43,20 @@ struct HostTestnet: TestnetService {
                 return .failure(FaultRefusal("cannot find a transaction to replay: \(error)"))
             }
         }
-        return await host.inject(injection, onlyChecking: request.isOnlyChecking)
+        let rewards: RewardTerms?
+        do { rewards = injection.fault == .wrongReward ? try await rewardTerms(at: height) : nil } catch {
+            return .failure(FaultRefusal("cannot read the block reward: \(error)"))
+        }
+        return await host.inject(injection, under: rewards, onlyChecking: request.isOnlyChecking)
+    }
+
+    /// What the votes so far have decided for `height`.
+    private func rewardTerms(at height: Height) async throws(ChainReadError) -> RewardTerms? {
+        guard let chain else { return nil }
+        let rules: ChainRules = await host.moment { $0.rules }.answer
+        return try RewardTerms(rules, at: height) { slot throws(ChainReadError) in
+            try chain.storage(SystemAddress.council, slot, at: chain.headHeight)
+        }
     }
 
     /// A node forgets it at a restart or a rollback.

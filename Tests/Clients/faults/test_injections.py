@@ -94,6 +94,13 @@ class Verdicts(Case):
                 self.assertRegex(process.communicate()[1], f"cannot inject {fault}: .*{cause}")
                 self.assertEqual(process.returncode, 1)
 
+    def test_a_sole_validator_tells_faults_without_effect_apart(self):
+        self.start(council=1, like="anvil")
+        self.assertEqual(self.inject("--set", "header.gasUsed=0", code=1)["verdict"], "harmless")
+        self.assertIn("no block reward", self.network.start("inject", "wrong-reward").communicate()[1])
+        self.network.run("vote", "reward.mintingamount", str(10**18))
+        self.assertEqual(self.inject("wrong-reward")["verdict"], "proven")
+
     def test_a_file_takes_units_and_names(self):
         self.start()
         report = self.inject("--set", "header.miner=CN2", "--node", "cn1", "--level", "proposal")
