@@ -90,14 +90,14 @@ extension StoredChain {
         return Array(Set(try sealedAddresses(at: height, countMax: countMax) + added))
     }
 
-    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
-        -> AccountProof
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height, after writes: StateWrites?)
+        throws(ChainReadError) -> AccountProof
     {
         guard fork == nil else { return try proof(of: address, slots: slots, at: height) }
         try checkRetained(at: height)
         var layer: StateLayer = StateLayer()
-        if let writes = try overrideWrites(above: height) {
-            _ = try sealedStateRoot(at: height, after: writes, on: &layer)
+        for step in try [overrideWrites(above: height), writes].compactMap({ $0 }) {
+            _ = try sealedStateRoot(at: height, after: step, on: &layer)
         }
         let stored: StoredProof = try readFarBack { [layer] (view) throws(StorageError) in
             try view.proof(of: address, slots: slots, at: height, under: layer)

@@ -278,11 +278,11 @@ struct ArchivedChain: ChainReader {
         return try base.proof(of: address, slots: slots, at: height)
     }
 
-    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
-        -> AccountProof
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height, after writes: StateWrites?)
+        throws(ChainReadError) -> AccountProof
     {
         try requireTrie(at: height)
-        return try base.proofWithOverrides(of: address, slots: slots, at: height)
+        return try base.proofWithOverrides(of: address, slots: slots, at: height, after: writes)
     }
 
     func stateRoot(at height: Height, after writes: StateWrites, on layer: inout StateLayer)

@@ -111,7 +111,7 @@ package func storageKeyArgument(_ value: JSONValue) throws(JSONMismatch) -> (slo
         }
         bytes[31 - place / 2] |= place.isMultiple(of: 2) ? nibble : nibble << 4
     }
-    return (UInt256(bigEndian: bytes), digits.count == 64)
+    return (UInt256(bigEndian: bytes), digits.count >= 63)
 }
 
 package func booleanArgument(_ value: JSONValue) throws(JSONMismatch) -> Bool {

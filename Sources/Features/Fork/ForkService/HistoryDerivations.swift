@@ -69,9 +69,12 @@ extension ChainHistory {
             ]
         case "eth_getAccount":
             let proof: JSONValue = try ask(EthAPI.proof.name, [given[0], .array([]), given[1]])
+            // The proof of an absent account has zeros for both hashes.
+            let isAbsent: Bool = proof["codeHash"]?.word?.isZero == true
             return try [
                 "balance": field("balance", of: proof), "nonce": field("nonce", of: proof),
-                "codeHash": field("codeHash", of: proof), "storageRoot": field("storageHash", of: proof),
+                "codeHash": isAbsent ? .string(AccountLeaf.emptyCodeHash.hex) : field("codeHash", of: proof),
+                "storageRoot": isAbsent ? .string(Header.emptyTrieRoot.hex) : field("storageHash", of: proof),
             ]
         default: return try encoding(request, subject)
         }

@@ -11,7 +11,7 @@ extension RPCContext {
     package func storageRoot(of address: Address, at height: Height) throws(RPCError) -> Hash32 {
         guard origin != nil else {
             let proof: AccountProof = try reading { () throws(ChainReadError) in
-                try chain.proof(of: address, slots: [], at: height)
+                try chain.proofWithOverrides(of: address, slots: [], at: height, after: nil)
             }
             return proof.leaf?.storageRoot ?? Header.emptyTrieRoot
         }

@@ -52,7 +52,9 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in try await context.storageValues(arguments, &writer) }),
         RPCMethod(
             EthAPI.proof.description,
-            .reading { arguments, writer throws(RPCError) in try context.proof(arguments, &writer) }),
+            .asking { arguments, writer throws(RPCError) in
+                try await context.at(arguments.blockOrHash(2)).proof(arguments, &writer)
+            }),
     ]
 }
 
@@ -111,7 +113,9 @@ extension RPCContext {
             for key in keys { try slots.append(arguments.storageKey(key).slot) }
             wanted.append((address, slots))
         }
-        guard count > 0 || tool(arguments).takesEmptyStorageRequests else { throw .invalidParameters("empty request") }
+        guard count > 0 || (!wanted.isEmpty && tool(arguments).takesEmptySlotLists) else {
+            throw .invalidParameters("empty request")
+        }
         let reference: BlockReference = try arguments.blockOrHash(1)
         let earlier: EarlierBlock? = try EarlierBlock(reference, in: self)
         let view: RPCContext = tool(arguments).alwaysBuildsPendingState ? try await at(reference) : self
@@ -147,9 +151,10 @@ extension RPCContext {
         let height: Height = try stateHeight(reference)
         // The proof for a number or a hash always matches the state root of that block.
         let hasOverrides: Bool = tool(arguments).provesCheatCodes && (reference == .latest || reference == .pending)
+        let hasEmptyHashes: Bool = tool(arguments).provesAbsenceWithEmptyHashes
         let proof = try reading { () throws(ChainReadError) in
-            if hasOverrides { return try chain.proofWithOverrides(of: address, slots: slots.map(\.slot), at: height) }
-            return try chain.proof(of: address, slots: slots.map(\.slot), at: height)
+            guard hasOverrides else { return try chain.proof(of: address, slots: slots.map(\.slot), at: height) }
+            return try chain.proofWithOverrides(of: address, slots: slots.map(\.slot), at: height, after: nil)
         }
         guard proof.slots.count == slots.count else { throw .internalError("the proof of a storage slot is missing") }
         writer.beginObject()
@@ -160,11 +165,11 @@ extension RPCContext {
         writer.name("balance")
         writer.quantity(proof.leaf?.balance ?? .zero)
         writer.name("codeHash")
-        writer.hex(proof.leaf?.codeHash ?? Account.emptyCodeHash)
+        writer.hex(proof.leaf?.codeHash ?? (hasEmptyHashes ? Account.emptyCodeHash : .zero))
         writer.name("nonce")
         writer.quantity(proof.leaf?.nonce ?? 0)
         writer.name("storageHash")
-        writer.hex(proof.leaf?.storageRoot ?? Header.emptyTrieRoot)
+        writer.hex(proof.leaf?.storageRoot ?? (hasEmptyHashes ? Header.emptyTrieRoot : .zero))
         writer.name("storageProof")
         writer.beginArray()
         for (key, slot) in zip(slots, proof.slots) {

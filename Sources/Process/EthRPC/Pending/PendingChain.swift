@@ -88,7 +88,17 @@ struct PendingChain: ChainReader {
     func proof(
         of address: Address, slots: [UInt256], at height: Height
     ) throws(ChainReadError) -> AccountProof {
-        guard !isPending(height) else { throw .notRetained("proofs are not available for the pending state") }
-        return try base.proof(of: address, slots: slots, at: height)
+        guard isPending(height) else { return try base.proof(of: address, slots: slots, at: height) }
+        return try proofWithOverrides(of: address, slots: slots, at: height, after: nil)
+    }
+
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height, after writes: StateWrites?)
+        throws(ChainReadError) -> AccountProof
+    {
+        guard isPending(height) else {
+            return try base.proofWithOverrides(of: address, slots: slots, at: height, after: writes)
+        }
+        let all: StateWrites = writes.map { pending.writes.followed(by: $0) } ?? pending.writes
+        return try base.proofWithOverrides(of: address, slots: slots, at: height - 1, after: all)
     }
 }

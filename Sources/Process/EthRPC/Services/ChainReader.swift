@@ -154,8 +154,10 @@ public protocol ChainReader: StateHistory {
     ) throws(ChainReadError) -> AccountProof
 
     /// The same proof of the state with `overrides(above:)`. If there are any, no header contains its root.
-    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
-        -> AccountProof
+    ///
+    /// - Parameter writes: Further changes to that state, which are those of a pending block.
+    func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height, after writes: StateWrites?)
+        throws(ChainReadError) -> AccountProof
 
     /// Like `code`, for a hash that no account may have. Nil if this node has no such code.
     func knownCode(_ hash: Hash32) throws(ChainReadError) -> Bytes?
@@ -191,10 +193,11 @@ extension ChainReader {
     public func overrides(above height: Height) throws(ChainReadError) -> [Override] { [] }
     public func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? { nil }
 
-    public func proofWithOverrides(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError)
-        -> AccountProof
-    {
-        try proof(of: address, slots: slots, at: height)
+    public func proofWithOverrides(
+        of address: Address, slots: [UInt256], at height: Height, after writes: StateWrites?
+    ) throws(ChainReadError) -> AccountProof {
+        guard writes == nil else { throw .notRetained("proofs are not available for the pending state") }
+        return try proof(of: address, slots: slots, at: height)
     }
 
     public func knownCode(_ hash: Hash32) throws(ChainReadError) -> Bytes? { try code(hash) }
