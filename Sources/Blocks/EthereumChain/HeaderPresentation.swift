@@ -6,27 +6,18 @@ import Primitives
 /// It changes only headers that have Prague's fields under an earlier hardfork: those of a chain without the
 /// `exactHeaders` amendment, and of its state files.
 package struct HeaderPresentation: Hashable, Sendable {
-    /// Nil if no field changes.
-    fileprivate var hardfork: Hardfork?
+    fileprivate let hardfork: Hardfork
     /// Whether the fields of Shanghai, Cancun and Prague are omitted before these hardforks.
     package var omitsLaterFields: Bool = false
-    /// Whether every receipt of the block repeats its timestamp and its blob base fee.
-    package var hasLongReceipts: Bool = false
 
     package init(under hardfork: Hardfork) { self.hardfork = hardfork }
-
-    /// The same for receipts, but the header's fields stay as they are.
-    package var keepingFields: HeaderPresentation {
-        var copy: HeaderPresentation = self
-        copy.hardfork = nil
-        return copy
-    }
 }
 
 extension EthereumHeader {
     /// The fields for clients. Their hash may differ from the block's.
     package var shown: EthereumHeader {
-        guard let presentation, let hardfork = presentation.hardfork else { return self }
+        guard let presentation else { return self }
+        let hardfork: Hardfork = presentation.hardfork
         var header: EthereumHeader = self
         // Clients choose the type of their transactions by the presence of a base fee.
         if hardfork < .london, baseFeePerGas == 0 { header.baseFeePerGas = nil }

@@ -35,7 +35,6 @@ struct StoredChain: FiledChain {
         showsOverrides = chain.rules.hasOverrides
         presentation = HeaderPresentation(under: chain.rules.hardfork)
         presentation.omitsLaterFields = tool.omitsLaterHeaderFields && !chain.rules.hasExactHeaders
-        presentation.hasLongReceipts = tool.hasLongReceipts
     }
 
     var headHeight: Height { head() }

@@ -90,7 +90,7 @@ struct ArchivedChain: ChainReader {
         let header: EthereumHeader = found.block.header
         let hasPragueForm: Bool = header.requestsHash != nil && header.blockAccessListHash == nil
         let mayBeOwn: Bool = !genesis.rules.hasExactHeaders && (found.isDerived || hasPragueForm)
-        return found.block.shown(as: mayBeOwn ? presentation : presentation.keepingFields)
+        return mayBeOwn ? found.block.shown(as: presentation) : found.block
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {

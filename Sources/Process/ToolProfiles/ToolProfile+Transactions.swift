@@ -34,6 +34,4 @@ extension ToolProfile {
     public var refusesExcessGas: Bool { tool == .anvil }
     /// Whether the raw receipts of an unknown block are an error instead of null.
     public var refusesUnknownReceipts: Bool { tool == .anvil }
-    /// Whether every receipt has `blockTimestamp` and `blobGasPrice`.
-    package var hasLongReceipts: Bool { tool == .anvil }
 }

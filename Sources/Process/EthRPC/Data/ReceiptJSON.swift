@@ -50,10 +50,9 @@ extension JSONWriter {
         } else {
             subject(of: sealed, sender: sender, in: inclusion)
         }
-        let isLong: Bool = klaytn == nil && sealed.header.presentation?.hasLongReceipts == true
-        if isLong { quantities([("blockTimestamp", UInt256(inclusion.timestamp))]) }
-        if isLong || transaction.kind == .blob { quantities([("blobGasPrice", inclusion.blobBaseFee)]) }
         if transaction.kind == .blob {
+            name("blobGasPrice")
+            quantity(inclusion.blobBaseFee)
             name("blobGasUsed")
             quantity(UInt64(transaction.blobVersionedHashes.count) * GasSchedule.blob)
         }
