@@ -52,7 +52,7 @@ extension ToolProfile {
     /// Whether the pending block has a hash, a nonce and a miner. alloy cannot decode a block without them.
     package var completesPendingBlock: Bool { tool == .anvil }
 
-    /// Whether the changes of a filter with `fromBlock` start at that block, even if it is in the past.
+    /// Whether the changes of a filter with a numeric `fromBlock` start at that block, even if it is in the past.
     package var replaysPastLogs: Bool { tool == .anvil }
 
     /// Whether the encoding of an unknown transaction is null instead of empty.

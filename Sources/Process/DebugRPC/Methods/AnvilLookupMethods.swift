@@ -39,7 +39,7 @@ func anvilLookupMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension RPCContext {
     fileprivate func code(withHash hash: Hash32) throws(RPCError) -> JSONValue {
-        if let code = try reading({ () throws(ChainReadError) in try chain.knownCode(hash) }) {
+        if let code = try reading({ () throws(ChainReadError) in try chain.knownCode(hash) }), !code.isEmpty {
             return .string(code.hex)
         }
         guard let pin = origin?.pinned.pin, let history = origin else { return .null }

@@ -21,8 +21,8 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
                     if case .range(.latest, .height(let last)) = filter.span, last >= head {
                         filter.span = .range(from: .height(head), to: .height(last))
                     }
-                    if filter.json["fromBlock"]?.isNull == false {
-                        first = if case .height(let from) = filter.bounds.from { min(from, first) } else { head }
+                    if filter.json["fromBlock"]?.isNull == false, case .height(let from) = filter.bounds.from {
+                        first = min(from, first)
                     }
                 }
                 try filter.checkRange()

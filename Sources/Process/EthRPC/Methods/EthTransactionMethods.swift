@@ -5,6 +5,7 @@ package import JSON
 import NodeAPI
 package import Primitives
 package import RPCServer
+import ToolProfiles
 import Validation
 
 /// eth_* about transactions: sending them and finding them again.
@@ -30,6 +31,9 @@ package func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
                 guard let pending = try await context.pendingBlock(), index < pending.block.transactions.count
                 else { return writer.null() }
+                if context.tool(arguments).completesPendingBlock {
+                    return try writer.transaction(at: index, of: pending)
+                }
                 let place = Int(index)
                 writer.transaction(
                     pending.block.transactions[place], sender: try pending.senders()[place], in: nil, at: nil)

@@ -48,18 +48,23 @@ extension DevelopmentChain {
     private static var tokenSlotsMax: Int { 64 }
 
     fileprivate func set(_ getter: TokenGetter, to amount: UInt256) async throws(RPCError) {
-        if try answer(of: getter, supposing: .none) == amount.bigEndianBytes { return }
-        let (address, slot) = try slot(making: getter, return: amount)
+        let current: Bytes = try answer(of: getter, supposing: .none)
+        if current == amount.bigEndianBytes { return }
+        let (address, slot) = try slot(holding: current, making: getter, return: amount)
         try await apply(.storage(address, slot: slot, value: amount))
     }
 
-    /// Tries each slot that the getter reads, in a simulation.
-    private func slot(making getter: TokenGetter, return amount: UInt256) throws(RPCError) -> (Address, UInt256) {
+    /// Tries each slot that the getter reads and that holds its result, in a simulation. Another slot can also
+    /// change the result, such as an exchange rate that all accounts share.
+    private func slot(holding current: Bytes, making getter: TokenGetter, return amount: UInt256) throws(RPCError)
+        -> (Address, UInt256)
+    {
         let call = try calls.run(getter.request, at: chain.headHeight, supposing: .none, block: .none)
         let listing = AccessListing(call, gas: calls.limits.callGasMax, runsMax: calls.limits.accessListRoundsMax)
         let accessList = try answering(calls.limits) { () throws(CallError) in try listing.find() }.accessList
         let slots = accessList.flatMap { entry in entry.storageKeys.map { (entry.address, UInt256($0)) } }
         for (address, slot) in slots.prefix(Self.tokenSlotsMax) {
+            guard try calls.word(slot, of: address, at: chain.headHeight).bigEndianBytes == current else { continue }
             let word = StateOverrides.Word(slot: slot, value: amount)
             let overrides = StateOverrides([StateOverrides.AccountOverride(address, stateDiff: [word])])
             // The call can fail with a wrong slot, such as the address of a proxy's implementation.
