@@ -13,8 +13,6 @@ public struct SimulatedCall: Sendable {
     public let output: Bytes
     /// With transfers of value where those were asked for.
     public let logs: [LogRecord]
-    /// The index of each log in the block.
-    public let logIndexes: [Int]
     public let gasUsed: Gas
     /// The same before anything was given back.
     public let peakGasUsed: Gas

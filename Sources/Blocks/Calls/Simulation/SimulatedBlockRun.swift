@@ -29,7 +29,6 @@ struct SimulatedBlockRun: ~Copyable {
     private var blobGasUsed: Gas = 0
     private var receipts: [Receipt] = []
     private var calls: [SimulatedCall] = []
-    private var nextLogIndex: Int = 0
 
     private var followsAnvil: Bool { simulation.conventions == .anvil }
     /// From Amsterdam on, transfers have real logs (EIP-7708).
@@ -196,7 +195,7 @@ struct SimulatedBlockRun: ~Copyable {
             index: calls.count, precompileMoves: moves, logsTransfers: tracesTransfers,
             exemptions: [.senderNotEOA, .senderKey, .senderShard])
         context.supposedFeePayer = call.feePayer
-        var tracer = SimulationTracer(countsTransfers: tracesTransfers)
+        var tracer: LastOpcode = LastOpcode()
         let outcome: TransactionOutcome
         do throws(ValidationFailure<CallState.Failure>) {
             outcome = try runTransaction(
@@ -206,10 +205,6 @@ struct SimulatedBlockRun: ~Copyable {
             throw CallError(error)
         }
         if followsAnvil, content.to == nil, executed.nonce == .max { try keepMaximumNonce(of: sender, on: &journal) }
-        let logIndexes: [Int] = outcome.effects.logs.indices.map {
-            nextLogIndex + $0 + (followsAnvil ? tracer.gap(before: $0) : 0)
-        }
-        nextLogIndex += logIndexes.count + (followsAnvil ? tracer.revertedLogs : 0)
         gas.add(outcome)
         note([outcome.effects], at: calls.count + 1, in: journal)
         blobGasUsed += outcome.blobGasUsed
@@ -217,10 +212,9 @@ struct SimulatedBlockRun: ~Copyable {
         receipts.append(try receipt(of: outcome, content.kind, on: journal))
         return SimulatedCall(
             sender: sender, transaction: UnsignedTransaction(content),
-            output: outcome.succeeded ? machine.output : [], logs: outcome.effects.logs, logIndexes: logIndexes,
-            gasUsed: outcome.gasUsed,
+            output: outcome.succeeded ? machine.output : [], logs: outcome.effects.logs, gasUsed: outcome.gasUsed,
             peakGasUsed: outcome.peakGasUsed,
-            failure: CallFailure(outcome.status, output: machine.output, at: tracer.lastOpcode.point))
+            failure: CallFailure(outcome.status, output: machine.output, at: tracer.point))
     }
 
     /// In anvil, the highest nonce wraps to zero after a call, but not after a creation.

@@ -37,8 +37,10 @@ extension JSONWriter {
         if let withdrawals = block.withdrawals { self.withdrawals(withdrawals) }
         name("calls")
         beginArray()
+        var logsBefore: Int = 0
         for (index, call) in block.calls.enumerated() {
-            simulatedCall(call, in: inclusion, at: index, as: conventions)
+            simulatedCall(call, in: inclusion, at: index, logsBefore: logsBefore, as: conventions)
+            logsBefore += call.logs.count
             try checkSize()
         }
         endArray()
@@ -46,15 +48,16 @@ extension JSONWriter {
     }
 
     private mutating func simulatedCall(
-        _ call: SimulatedCall, in inclusion: Inclusion, at index: Int, as conventions: SimulationConventions
+        _ call: SimulatedCall, in inclusion: Inclusion, at index: Int, logsBefore: Int,
+        as conventions: SimulationConventions
     ) {
         beginObject()
         name("returnData")
         hex(call.output)
         name("logs")
         beginArray()
-        for (record, logIndex) in zip(call.logs, call.logIndexes) {
-            log(Log(record), of: call.transaction.hash, in: inclusion, at: index, logIndex: logIndex)
+        for (offset, record) in call.logs.enumerated() {
+            log(Log(record), of: call.transaction.hash, in: inclusion, at: index, logIndex: logsBefore + offset)
         }
         endArray()
         name("gasUsed")
