@@ -28,7 +28,7 @@ extension ToolProfile {
 
     /// Whether a block or transaction that does not exist has the error code of EIP-1474, and `pending` is invalid.
     package var hasResourceErrors: Bool { tool == .anvil }
-    /// Whether `trace_block` for an unknown block is an error instead of null.
+    /// Whether the traces and the replay of an unknown block are an error instead of null.
     package var refusesUnknownBlockTraces: Bool { tool == .anvil }
     /// Whether the indices of `trace_get` must be hex strings.
     package var refusesNumericTraceIndices: Bool { tool == .anvil }
@@ -44,10 +44,8 @@ extension ToolProfile {
     package var tracesEmptyMemory: Bool { tool == .anvil }
     /// Whether the transfer or creation of the transaction itself counts as an internal operation.
     package var listsTopLevelOperation: Bool { tool == .anvil }
-    /// Whether `ots_traceTransaction` gives a value for static and delegate calls too.
-    package var tracesEveryCallValue: Bool { tool == .anvil }
-    /// Whether page 0 of `ots_getBlockTransactions` has the first transactions, and not the last.
-    package var pagesBlocksFromStart: Bool { tool == .anvil }
+    /// Whether `ots_traceTransaction` lists a call of a precompile exactly if it has a value, like the trace_ methods.
+    package var listsPaidPrecompiles: Bool { tool == .anvil }
 
     /// Whether the pending block has a hash, a nonce and a miner. alloy cannot decode a block without them.
     package var completesPendingBlock: Bool { tool == .anvil }

@@ -53,10 +53,12 @@ extension RPCContext {
     fileprivate func existingBlock(_ arguments: Arguments, _ what: String) throws(RPCError) -> LoadedBlock {
         let reference = try arguments.blockOrHash(0)
         if let block = try block(reference) { return block }
-        switch reference {
-        case .height(let height): throw .server("\(what) #\(height) not found")
-        case .hash(let hash): throw .server("\(what) \(hash) not found")
-        case .latest, .pending: throw .server("\(what) not found")
-        }
+        let name: String =
+            switch reference {
+            case .height(let height): "\(what) #\(height)"
+            case .hash(let hash): "\(what) \(hash)"
+            case .latest, .pending: what
+            }
+        throw tool(arguments).missing(.server("\(name) not found"))
     }
 }

@@ -82,7 +82,7 @@ func parityCallMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let (types, block) = (try arguments.read(1, ReplayTypes.init), try arguments.looseBlock(2))
                 let context: RPCContext = try await context.at(block)
-                let height: Height = try context.stateHeight(block)
+                let height: Height = try context.tracedHeight(block, as: context.tool(arguments))
                 let message: TracedMessage = try context.tracedMessage(signed: arguments.data(0), at: height)
                 writer.mayGrow(context.largeAnswers, smallerReplay)
                 var stage = TraceStage(context.tracedState(at: height), fork: message.context.block.fork)
@@ -117,11 +117,17 @@ extension RPCContext {
         }
     }
 
+    /// The height of the state that a call is traced on.
+    fileprivate func tracedHeight(_ block: BlockReference, as tool: ToolProfile) throws(RPCError) -> Height {
+        if tool.hasResourceErrors, try height(of: block) == nil { throw tool.missing(.blockNotFound(block)) }
+        return try stateHeight(block)
+    }
+
     /// Writes a result for each call. They share one time limit.
     fileprivate func replay(
         _ calls: [RequestedTrace], at block: BlockReference, as tool: ToolProfile, to writer: inout JSONWriter
     ) throws(RPCError) {
-        let height: Height = try stateHeight(block)
+        let height: Height = try tracedHeight(block, as: tool)
         let (state, time): (CallState, TimeLimit) = (tracedState(at: height), .after(limits.callTimeout))
         for call in calls {
             guard !time.isOver else { throw CallError.outOfTime.whileTracing }

@@ -52,10 +52,7 @@ private func listingMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("block", .looseBlock)], result: "array of objects or null",
             .reading { arguments, writer throws(RPCError) in
                 let (reference, tool) = (try arguments.looseBlock(0), context.tool(arguments))
-                guard let block = try context.sealedBlock(reference, as: tool) else {
-                    if tool.refusesUnknownBlockTraces { throw tool.missing(.blockNotFound(reference)) }
-                    return writer.null()
-                }
+                guard let block = try context.sealedBlock(reference, as: tool) else { return writer.null() }
                 writer.mayGrow(context.largeAnswers, smallerRequest)
                 var filter = TraceFilter()
                 writer.beginArray()
@@ -88,9 +85,9 @@ func listArgument<Element>(
 }
 
 extension RPCContext {
-    /// Nil if there is no such block.
+    /// Nil if there is no such block, unless that is an error for the tool.
     func sealedBlock(_ reference: BlockReference, as tool: ToolProfile) throws(RPCError) -> LoadedBlock? {
-        try reference == .pending ? tracedBlock(reference, as: tool) : block(reference)
+        try reference == .pending || tool.refusesUnknownBlockTraces ? tracedBlock(reference, as: tool) : block(reference)
     }
 
     fileprivate func flatTrace(of found: SealedTransaction, as tool: ToolProfile) throws(RPCError) -> (
@@ -131,8 +128,9 @@ extension RPCContext {
         let history: (any ChainHistory)? = origin
         func bound(_ reference: BlockReference) throws(RPCError) -> Height {
             if case .height(let height) = reference, let history, height <= history.lastBlock.number { return height }
-            guard let height = try height(of: reference) else { throw tool.missing(.blockNotFound(reference)) }
-            return height
+            if let height = try height(of: reference) { return height }
+            if case .hash(let hash) = reference, let height = try history?.canonicalHeight(of: hash) { return height }
+            throw tool.missing(.blockNotFound(reference))
         }
         let first: Height = try bound(filter.fromBlock ?? (tool.filtersTracesFromLatest ? .latest : .height(0)))
         let last: Height = try bound(filter.toBlock)
@@ -170,6 +168,13 @@ extension RPCContext {
 }
 
 extension ChainHistory {
+    /// Traces are requested by height, so a block that a reorganization has replaced must count as unknown.
+    fileprivate func canonicalHeight(of hash: Hash32) throws(RPCError) -> Height? {
+        guard let height = try height(ofBlock: hash) else { return nil }
+        let request: RawRequest = .init(EthAPI.blockByNumber.name, .string(height.quantity), .bool(false))
+        return try result(of: request, about: .height(height))["hash"]?.word?.hash == hash ? height : nil
+    }
+
     fileprivate func writeCalls(at height: Height, _ filter: inout TraceFilter, to writer: inout JSONWriter)
         throws(RPCError)
     {

@@ -60,13 +60,11 @@ extension JSONWriter {
     }
 
     /// A page of a block's transactions, counted from its end: Otterscan turns each page round and shows the last
-    /// transaction first. anvil counts from the start.
-    mutating func otterscanPage(_ page: Int, of size: Int, in block: LoadedBlock, as tool: ToolProfile) throws(RPCError)
-    {
+    /// transaction first.
+    mutating func otterscanPage(_ page: Int, of size: Int, in block: LoadedBlock) throws(RPCError) {
         let count = block.block.transactions.count
         let end = page > count ? 0 : max(0, count - page * size)
-        let start: Int = max(0, end - size)
-        let places: Range<Int> = tool.pagesBlocksFromStart ? count - end..<count - start : start..<end
+        let places: Range<Int> = max(0, end - size)..<end
         beginObject()
         name("fullblock")
         try otterscanBlock(block, showing: places)
@@ -121,14 +119,14 @@ extension JSONWriter {
         name("value")
         // These two cannot send any.
         let sendsNothing: Bool = call.kind == .staticCall || call.kind == .delegateCall
-        if sendsNothing, !tool.tracesEveryCallValue { null() } else { quantity(call.value) }
+        if sendsNothing { null() } else { quantity(call.value) }
         name("input")
         hex(call.input)
         name("output")
         hex(call.output)
         endObject()
         try checkSize()
-        for inner in call.calls where !inner.isPrecompiled(fork) {
+        for inner in call.calls where inner.isListed(under: fork, as: tool) {
             try otterscanCall(inner, depth: depth + 1, fork, as: tool)
         }
     }
@@ -148,6 +146,11 @@ extension JSONWriter {
 }
 
 extension CallTracer.Call {
+    fileprivate func isListed(under fork: Fork, as tool: ToolProfile) -> Bool {
+        guard tool.listsPaidPrecompiles, kind != .selfDestruct else { return !isPrecompiled(fork) }
+        return !value.isZero || !Precompiles.contains(to, of: fork)
+    }
+
     /// Otterscan's number for what a call does beside running code; nil where it does no more.
     fileprivate var otterscanType: Int? {
         switch kind {

@@ -42,14 +42,13 @@ private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             DebugMethod.ots_getBlockTransactions,
-            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions, or the "
-                + "first with --like anvil.",
+            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions.",
             [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 let (page, size) = (try arguments.read(1, countArgument), try arguments.pageSize(2, context.limits))
                 guard let block = try context.block(arguments.looseBlock(0)) else { return writer.null() }
-                try writer.otterscanPage(page, of: size, in: block, as: context.tool(arguments))
+                try writer.otterscanPage(page, of: size, in: block)
             }),
     ]
 }
@@ -139,7 +138,10 @@ private func searchMethod(
         [.required("address", .address), .required("blockNumber", .count), .required("pageSize", .count)],
         result: "object: txs, receipts, firstPage, lastPage",
         .reading { arguments, writer throws(RPCError) in
-            let (address, height) = (try arguments.address(0), Height(try arguments.read(1, countArgument)))
+            let address: Address = try arguments.address(0)
+            // Clients name the end of the chain by the highest number of 64 bits.
+            let number: UInt64 = try arguments[1]?.unsigned ?? UInt64(arguments.read(1, countArgument))
+            let height: Height = min(number, .max - 1)
             let pageSize = try arguments.pageSize(2, context.limits)
             var search = AccountSearch(for: address, in: context, isForward: isForward, pageSize: pageSize)
             try search.run(from: height)

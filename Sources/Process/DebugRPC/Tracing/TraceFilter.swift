@@ -18,7 +18,9 @@ struct TraceFilter {
     private var toSkip = 0
     private var toTake = Int.max
 
-    private static let fields = ["fromBlock", "toBlock", "fromAddress", "toAddress", "mode", "after", "count"]
+    private static let fields = [
+        "fromBlock", "toBlock", "blockHash", "fromAddress", "toAddress", "mode", "after", "count",
+    ]
 
     /// Matches every call.
     init() {}
@@ -32,7 +34,16 @@ struct TraceFilter {
                     + Self.fields.joined(separator: ", "))
         }
         fromBlock = try object.optional("fromBlock", .looseBlock)
-        toBlock = try object.optional("toBlock", .looseBlock) ?? .latest
+        let last: BlockReference? = try object.optional("toBlock", .looseBlock)
+        if let hash = try object.optional("blockHash", with: hashArgument) {
+            guard fromBlock == nil, last == nil else {
+                throw JSONMismatch("blockHash cannot be combined with fromBlock or toBlock")
+            }
+            fromBlock = .hash(hash)
+            toBlock = .hash(hash)
+        } else {
+            toBlock = last ?? .latest
+        }
         senders = Set(try object.items("fromAddress", addressArgument) ?? [])
         recipients = Set(try object.items("toAddress", addressArgument) ?? [])
         toSkip = try object.optional("after", .countArgument) ?? 0

@@ -188,7 +188,8 @@ extension RPCContext {
 }
 
 extension Parameter.Kind {
-    package static let traceFilter = Self("object: fromBlock, toBlock, fromAddress, toAddress, mode, after, count")
+    package static let traceFilter = Self(
+        "object: fromBlock, toBlock, blockHash, fromAddress, toAddress, mode, after, count")
     package static let bundles = Self("array of objects: transactions, blockOverride")
     package static let bundleState = Self("object: blockNumber")
     package static let signedBundle = Self(
