@@ -97,8 +97,10 @@ extension RPCContext {
     }
 
     /// The block of a transaction, where those before it have run.
-    func replay(before found: SealedTransaction) throws(RPCError) -> BlockReplay {
-        var replay = try replay(found.block())
+    ///
+    /// - Parameter toEnd: Whether the caller will also run the transactions after it.
+    func replay(before found: SealedTransaction, toEnd: Bool = false) throws(RPCError) -> BlockReplay {
+        var replay = try replay(found.block(), running: toEnd ? nil : found.index + 1)
         try tracing { () throws(CallError) in _ = try replay.run(first: found.index) }
         return replay
     }

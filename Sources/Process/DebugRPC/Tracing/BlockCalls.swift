@@ -37,7 +37,7 @@ extension RPCContext {
             rest.removeFirst()
         }
         guard let first = rest.first else { return }
-        var replay: BlockReplay = try replay(before: SealedTransaction(block: block, index: first))
+        var replay: BlockReplay = try replay(before: SealedTransaction(block: block, index: first), toEnd: true)
         for index in rest {
             let message: TracedMessage = replay.message(index)
             guard try visit(index, (message, replay.stage.calls(of: message, limits))) else { return }

@@ -1,5 +1,6 @@
 package import Calls
 package import Chain
+import EVM
 import EthereumChain
 package import Primitives
 package import RPCServer
@@ -13,7 +14,9 @@ extension RPCContext {
     }
 
     /// The block on the state before it.
-    package func replay(_ block: LoadedBlock) throws(RPCError) -> BlockReplay {
+    ///
+    /// - Parameter count: How many of its transactions the caller will run. Nil for all.
+    package func replay(_ block: LoadedBlock, running count: Int? = nil) throws(RPCError) -> BlockReplay {
         let height: Height = block.header.number
         if case .own(let spec) = self.profile.rules, height > 0, height <= spec.genesis.start.lastBlock?.number ?? 0 {
             // A state file has the state before a block only if it was saved with it.
@@ -21,7 +24,23 @@ extension RPCContext {
                 guard case .notRetained = error else { throw error.inRPCTerms }
                 throw .server("historical state needed to replay block \(height) is not available")
             }
+            try checkReplay(of: block, count: count ?? block.block.transactions.count)
         }
+        return try uncheckedReplay(block)
+    }
+
+    /// A loaded block may have run under other rules than this chain's. Its trace would then show what never happened.
+    private func checkReplay(of block: LoadedBlock, count: Int) throws(RPCError) {
+        var replay: BlockReplay = try uncheckedReplay(block)
+        let statuses: [Outcome.Status] = try tracing { () throws(CallError) in try replay.run(first: count) }
+        for (index, (status, receipt)) in try zip(statuses, block.receipts()).enumerated()
+        where (status == .success) != receipt.succeeded {
+            let hash: Hash32 = block.block.transactions[index].hash
+            throw .server("replay of transaction \(hash) does not match its receipt")
+        }
+    }
+
+    private func uncheckedReplay(_ block: LoadedBlock) throws(RPCError) -> BlockReplay {
         let (senders, profile) = (try block.senders(), try profile(at: block.header.number))
         return try tracing { () throws(CallError) in
             try BlockReplay(
