@@ -70,6 +70,9 @@ extension ToolProfile {
     /// Whether eth_getStorageValues accepts a request that names accounts but no slots.
     package var takesEmptySlotLists: Bool { tool == .anvil }
 
+    /// Whether a number in the beacon API is a slot as long as the block time, if one is configured.
+    package var hasSlotsOfBlockTime: Bool { tool == .anvil }
+
     /// Whether `newHeads` delivers whole blocks.
     package var announcesWholeBlocks: Bool { tool == .anvil }
     /// Whether a subscription to `syncing` starts with the current status.

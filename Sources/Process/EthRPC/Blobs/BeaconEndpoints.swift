@@ -6,11 +6,13 @@ import JSON
 import NodeAPI
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 extension RPCContext {
-    /// Serves the beacon API (blobs.md). A slot is a second since block 0, and a block root is a block hash.
+    /// Serves the beacon API (blobs.md). Slots count from block 0, and a block root is a block hash.
     package func beaconAnswer(to request: BeaconRequest) async throws(BeaconError) -> HTTPAnswer {
-        if case .spec = request.subject, !request.usesSlots {
+        let slotSeconds: UInt64? = request.usesSlots ? 1 : defaultSlotSeconds
+        if case .spec = request.subject, slotSeconds == nil {
             throw BeaconError(
                 404, "This URL takes block numbers. For slots, append \(BeaconRequest.slotsPrefix) to it.")
         }
@@ -18,12 +20,17 @@ extension RPCContext {
         do throws(RPCError) {
             switch request.subject {
             case .genesis: answer = try genesisTime().map(request.answer(genesisTime:))
-            case .spec: answer = request.answer(data: ["SECONDS_PER_SLOT": "1", "SLOT_DURATION_MS": "1000"])
+            case .spec:
+                answer = slotSeconds.map {
+                    request.answer(data: [
+                        "SECONDS_PER_SLOT": .string(String($0)), "SLOT_DURATION_MS": .string(String($0 * 1_000)),
+                    ])
+                }
             case .version: answer = request.answer(data: ["version": .string(clientVersion)])
             case .blobs(let block, let hashes):
                 let wanted: Set<Hash32> = Set(hashes)
-                if let slot = request.slot {
-                    let heights: [Height] = try heights(inSlot: slot, holding: wanted)
+                if let slot = request.slot, let slotSeconds {
+                    let heights: [Height] = try heights(inSlot: slot, of: slotSeconds, holding: wanted)
                     let found: [Bytes] = try await blobs(at: heights, among: wanted)
                     answer = heights.last.map { request.answer(blobs: found, height: $0) }
                 } else {
@@ -37,7 +44,22 @@ extension RPCContext {
         return answer
     }
 
-    /// Sealed blocks are at least a millisecond apart, and each can be followed by one run of derived blocks.
+    /// The length of a slot at the URL without a prefix: the configured block time, rounded up. Nil if a number means a
+    /// block there.
+    private var defaultSlotSeconds: UInt64? {
+        guard cheatCodes.tool.hasSlotsOfBlockTime else { return nil }
+        let milliseconds: UInt64? =
+            switch cheatCodes.initialMining {
+            case .every(let interval): interval
+            // Mixed mining, whose block time is the period of empty blocks.
+            case .configured: rhythm?.period.wholeMilliseconds
+            case .onDemand, .byHand: nil
+            }
+        return milliseconds.map { max(1, ($0 + 999) / 1_000) }
+    }
+
+    /// Enough for any one second: sealed blocks are at least a millisecond apart, and each can be followed by one run of
+    /// derived blocks.
     private static let slotBlocksMax: Int = 2_001
     /// 32 MiB of JSON.
     private static let slotBlobsMax: Int = 128
@@ -45,19 +67,28 @@ extension RPCContext {
     private func genesisTime() throws(RPCError) -> UInt64? { try blocks.block(at: 0)?.header.timestamp }
 
     /// Clients count the blobs, so the first block that has all wanted ones answers alone.
-    private func heights(inSlot slot: UInt64, holding wanted: Set<Hash32>) throws(RPCError) -> [Height] {
-        let all: [Height] = try heights(inSlot: slot)
+    private func heights(inSlot slot: UInt64, of seconds: UInt64, holding wanted: Set<Hash32>) throws(RPCError)
+        -> [Height]
+    {
+        let all: [Height] = try heights(inSlot: slot, of: seconds)
+        guard all.count <= Self.slotBlocksMax else {
+            throw .server("this slot has more than \(Self.slotBlocksMax.grouped) blocks: name a block by its hash")
+        }
         for height in all where !wanted.isEmpty {
-            let hashes: [Hash32] = try blocks.block(at: height)?.block.transactions.flatMap(\.blobVersionedHashes) ?? []
-            if wanted.isSubset(of: hashes) { return [height] }
+            if try wanted.isSubset(of: blobHashes(at: height)) { return [height] }
         }
         return all
     }
 
-    /// The blocks with the slot's timestamp. One block stands for each run of derived blocks, which are empty.
-    private func heights(inSlot slot: UInt64) throws(RPCError) -> [Height] {
-        guard let start = try genesisTime(), slot <= .max - start else { return [] }
-        let (time, head): (UInt64, Height) = (start + slot, chain.headHeight)
+    private func blobHashes(at height: Height) throws(RPCError) -> [Hash32] {
+        try blocks.block(at: height)?.block.transactions.flatMap(\.blobVersionedHashes) ?? []
+    }
+
+    /// The blocks with a timestamp in the slot. One block stands for each run of derived blocks, which are empty.
+    private func heights(inSlot slot: UInt64, of seconds: UInt64) throws(RPCError) -> [Height] {
+        guard let start = try genesisTime(), slot <= (.max - start) / seconds else { return [] }
+        let time: UInt64 = start + slot * seconds
+        let head: Height = chain.headHeight
         return try reading { () throws(ChainReadError) in
             var (next, last): (Height, Height) = (firstHeight, head)
             while next < last {
@@ -67,7 +98,9 @@ extension RPCContext {
                 if isEarlier { next = middle + 1 } else { last = middle }
             }
             var found: [Height] = []
-            while found.count < Self.slotBlocksMax, next <= head, try chain.header(at: next)?.timestamp == time {
+            while found.count <= Self.slotBlocksMax, next <= head, let header = try chain.header(at: next),
+                header.timestamp >= time, header.timestamp - time < seconds
+            {
                 found.append(next)
                 next = try (chain.emptyRun(at: next)?.upperBound ?? next) + 1
             }
@@ -77,8 +110,11 @@ extension RPCContext {
 
     private func blobs(at heights: [Height], among wanted: Set<Hash32>) async throws(RPCError) -> [Bytes] {
         var found: [Bytes] = []
-        for height in heights {
-            found += try await blobs(in: .quantity(height), among: wanted) ?? []
+        // Several blocks can have the same blob, and a client that names it expects it once.
+        var missing: Set<Hash32> = wanted
+        for height in heights where wanted.isEmpty || !missing.isEmpty {
+            found += try await blobs(in: .quantity(height), among: missing) ?? []
+            missing.subtract(try blobHashes(at: height))
             guard found.count <= Self.slotBlobsMax else {
                 throw .server("this slot has more than \(Self.slotBlobsMax) blobs: select some with versioned_hashes")
             }

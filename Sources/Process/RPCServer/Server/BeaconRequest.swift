@@ -12,13 +12,16 @@ package struct BeaconRequest: Sendable {
     }
 
     package let subject: Subject
-    /// Whether the path has `slotsPrefix`, under which a number is a slot and not a block number.
+    /// Whether the path has `slotsPrefix`, under which a number is always a slot of one second.
     package let usesSlots: Bool
+    /// Whether the query has `heightParameter`, with which a number is always a block number.
+    private let namesHeight: Bool
     private let prefersSSZ: Bool
 
     private static let root: String = "/eth/v1/"
     private static let namespaces: [String] = ["beacon/", "config/", "node/"].map { root + $0 }
     private static let heightField: StaticString = "block_number"
+    private static let heightParameter: String = "id=block_number"
     package static let slotsPrefix: String = "/slots"
     package static let sszType: String = "application/octet-stream"
     private static let tags: [String: String] = [
@@ -41,6 +44,7 @@ package struct BeaconRequest: Sendable {
         default: throw BeaconError(404, "Unknown endpoint. \(advice) or `GET \(Self.root)beacon/genesis`.")
         }
         usesSlots = path[..<start].hasSuffix(Self.slotsPrefix)
+        namesHeight = Self.parameters(in: head.uri).contains { $0 == Self.heightParameter }
         prefersSSZ = Self.weight(of: Self.sszType, in: head) > Self.weight(of: "application/json", in: head)
     }
 
@@ -58,10 +62,14 @@ package struct BeaconRequest: Sendable {
         return height.quantity
     }
 
+    private static func parameters(in target: String) -> [Substring] {
+        target.drop { $0 != "?" }.dropFirst().split(separator: "&")
+    }
+
     /// Clients repeat the parameter, or separate its values with commas.
     private static func hashes(in target: String) throws(BeaconError) -> [Hash32] {
         let name: String = "versioned_hashes="
-        let fields: [Substring] = target.drop { $0 != "?" }.dropFirst().split(separator: "&")
+        let fields: [Substring] = parameters(in: target)
         let values: [Substring] = fields.filter { $0.hasPrefix(name) }.flatMap { field in
             field.dropFirst(name.count).lowercased().replacing("%2c", with: ",").replacing("%20", with: ",")
                 .split { $0 == "," || $0 == "+" }
@@ -83,9 +91,7 @@ package struct BeaconRequest: Sendable {
     ///
     /// - Parameter replacement: A block to ask for instead.
     package func target(block replacement: String?) -> String {
-        // The replacement is a block number, and must not be read as a slot.
-        let isReplaced: Bool = if case .blobs(let own, _) = subject { replacement ?? own != own } else { false }
-        let root: String = (usesSlots && !isReplaced ? Self.slotsPrefix : "") + Self.root
+        let root: String = (usesSlots ? Self.slotsPrefix : "") + Self.root
         switch subject {
         case .genesis: return root + "beacon/genesis"
         case .spec: return root + "config/spec"
@@ -94,17 +100,21 @@ package struct BeaconRequest: Sendable {
             let block: String = replacement ?? own
             // The beacon API has decimal numbers.
             let name: String = Self.number(block).map { String($0) } ?? block
-            let query: String = hashes.isEmpty ? "" : "?versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")
-            return "\(root)beacon/blobs/\(name)\(query)"
+            var query: [String] = hashes.isEmpty ? [] : ["versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")]
+            // The replacement is a block number, and must not be read as a slot.
+            let isHeight: Bool = namesHeight || block != own
+            if isHeight { query.append(Self.heightParameter) }
+            let path: String = "\(isHeight ? Self.root : root)beacon/blobs/\(name)"
+            return query.isEmpty ? path : path + "?" + query.joined(separator: "&")
         }
     }
 
     /// Nil for a tag or a hash.
     private static func number(_ block: String) -> UInt64? { try? quantityArgument(.string(block)) }
 
-    /// The requested number, if it means a slot.
+    /// The requested number, if it can mean a slot. Without `slotsPrefix`, only the node knows whether it does.
     package var slot: UInt64? {
-        guard case .blobs(let block, _) = subject, usesSlots else { return nil }
+        guard case .blobs(let block, _) = subject, !namesHeight else { return nil }
         return Self.number(block)
     }
 
