@@ -100,7 +100,8 @@ extension RPCContext {
     ///
     /// - Parameter toEnd: Whether the caller will also run the transactions after it.
     func replay(before found: SealedTransaction, toEnd: Bool = false) throws(RPCError) -> BlockReplay {
-        var replay = try replay(found.block(), running: toEnd ? nil : found.index + 1)
+        let block: LoadedBlock = try found.block()
+        var replay = try replay(block, running: toEnd ? block.block.transactions.count : found.index + 1)
         try tracing { () throws(CallError) in _ = try replay.run(first: found.index) }
         return replay
     }

@@ -87,7 +87,8 @@ func listArgument<Element>(
 extension RPCContext {
     /// Nil if there is no such block, unless that is an error for the tool.
     func sealedBlock(_ reference: BlockReference, as tool: ToolProfile) throws(RPCError) -> LoadedBlock? {
-        try reference == .pending || tool.refusesUnknownBlockTraces ? tracedBlock(reference, as: tool) : block(reference)
+        try reference == .pending || tool.refusesUnknownBlockTraces
+            ? tracedBlock(reference, as: tool) : block(reference)
     }
 
     fileprivate func flatTrace(of found: SealedTransaction, as tool: ToolProfile) throws(RPCError) -> (
@@ -172,7 +173,7 @@ extension ChainHistory {
     fileprivate func canonicalHeight(of hash: Hash32) throws(RPCError) -> Height? {
         guard let height = try height(ofBlock: hash) else { return nil }
         let request: RawRequest = .init(EthAPI.blockByNumber.name, .string(height.quantity), .bool(false))
-        return try result(of: request, about: .height(height))["hash"]?.word?.hash == hash ? height : nil
+        return try result(of: request, about: .height(height))["hash"]?.string?.lowercased() == hash.hex ? height : nil
     }
 
     fileprivate func writeCalls(at height: Height, _ filter: inout TraceFilter, to writer: inout JSONWriter)

@@ -140,7 +140,10 @@ private func searchMethod(
         .reading { arguments, writer throws(RPCError) in
             let address: Address = try arguments.address(0)
             // Clients name the end of the chain by the highest number of 64 bits.
-            let number: UInt64 = try arguments[1]?.unsigned ?? UInt64(arguments.read(1, countArgument))
+            let number: UInt64 = try arguments.read(1) { value throws(JSONMismatch) in
+                if case .number = value, let whole = value.unsigned { return whole }
+                return UInt64(try countArgument(value))
+            }
             let height: Height = min(number, .max - 1)
             let pageSize = try arguments.pageSize(2, context.limits)
             var search = AccountSearch(for: address, in: context, isForward: isForward, pageSize: pageSize)

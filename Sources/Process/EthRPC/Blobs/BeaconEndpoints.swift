@@ -48,14 +48,14 @@ extension RPCContext {
     /// block there.
     private var defaultSlotSeconds: UInt64? {
         guard cheatCodes.tool.hasSlotsOfBlockTime else { return nil }
-        let milliseconds: UInt64? =
+        let blockTime: Duration? =
             switch cheatCodes.initialMining {
-            case .every(let interval): interval
+            case .every(let interval): .milliseconds(interval)
             // Mixed mining, whose block time is the period of empty blocks.
-            case .configured: rhythm?.period.wholeMilliseconds
+            case .configured: rhythm?.period
             case .onDemand, .byHand: nil
             }
-        return milliseconds.map { max(1, ($0 + 999) / 1_000) }
+        return blockTime.map { max(1, UInt64($0.components.seconds) + ($0.components.attoseconds > 0 ? 1 : 0)) }
     }
 
     /// Enough for any one second: sealed blocks are at least a millisecond apart, and each can be followed by one run of

@@ -14,9 +14,12 @@ extension RPCContext {
     }
 
     /// The block on the state before it.
-    ///
-    /// - Parameter count: How many of its transactions the caller will run. Nil for all.
-    package func replay(_ block: LoadedBlock, running count: Int? = nil) throws(RPCError) -> BlockReplay {
+    package func replay(_ block: LoadedBlock) throws(RPCError) -> BlockReplay {
+        try replay(block, running: block.block.transactions.count)
+    }
+
+    /// The same for a caller that runs only the first `count` transactions.
+    package func replay(_ block: LoadedBlock, running count: Int) throws(RPCError) -> BlockReplay {
         let height: Height = block.header.number
         if case .own(let spec) = self.profile.rules, height > 0, height <= spec.genesis.start.lastBlock?.number ?? 0 {
             // A state file has the state before a block only if it was saved with it.
@@ -24,7 +27,7 @@ extension RPCContext {
                 guard case .notRetained = error else { throw error.inRPCTerms }
                 throw .server("historical state needed to replay block \(height) is not available")
             }
-            try checkReplay(of: block, count: count ?? block.block.transactions.count)
+            try checkReplay(of: block, count: count)
         }
         return try uncheckedReplay(block)
     }

@@ -64,9 +64,9 @@ extension DevelopmentChain {
         let accessList = try answering(calls.limits) { () throws(CallError) in try listing.find() }.accessList
         let slots = accessList.flatMap { entry in entry.storageKeys.map { (entry.address, UInt256($0)) } }
         for (address, slot) in slots.prefix(Self.tokenSlotsMax) {
-            guard try calls.word(slot, of: address, at: chain.headHeight).bigEndianBytes == current else { continue }
-            let word = StateOverrides.Word(slot: slot, value: amount)
-            let overrides = StateOverrides([StateOverrides.AccountOverride(address, stateDiff: [word])])
+            guard try word(slot, of: address, at: chain.headHeight).bigEndianBytes == current else { continue }
+            let written = StateOverrides.Word(slot: slot, value: amount)
+            let overrides = StateOverrides([StateOverrides.AccountOverride(address, stateDiff: [written])])
             // The call can fail with a wrong slot, such as the address of a proxy's implementation.
             if (try? answer(of: getter, supposing: overrides)) == amount.bigEndianBytes { return (address, slot) }
         }
