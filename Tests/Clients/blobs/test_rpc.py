@@ -270,6 +270,21 @@ class Slots(unittest.TestCase):
             self.assertEqual(slot_of(rpc, url, receipt), 1000)
             self.assertEqual((seeds(url, 1000), seeds(url, 5000, 3)), ([1, 2], [3]))
 
+    def test_the_block_time_of_anvil_is_the_length_of_a_slot(self):
+        _, node, _ = start_anvil(self.addCleanup, *ONE_NODE, "--block-time", "999.5", "--mixed-mining")
+        proxy = Client(self.enterContext(gateway(program_path(), "--upstream", node.url)).url)
+        start = node("anvil_getGenesisTime")
+        for offset, blobs in [(5000, [1]), (5001, [1, 2]), (5999, [3]), (6000, [4])]:
+            node("evm_setNextBlockTimestamp", start + offset)
+            receipt = mined(node, send(node, Sidecar.of(*blobs)))
+        for rpc in (node, proxy):
+            self.assertEqual(slot_of(rpc, rpc.url, receipt), 6)
+            self.assertEqual([seeds(rpc.url, 5, *wanted) for wanted in ([], [1, 3])], [[1, 1, 2, 3], [1, 3]])
+            self.assertEqual([seeds(rpc.url, block) for block in (1, 6, 2**64 - 1, "head")], [404, [4], 404, [4]])
+            self.assertEqual(seeds(f"{rpc.url}/slots", 5999), [3])
+        proxy("gateway_setFaults", "lag blocks=1")
+        self.assertEqual([seeds(proxy.url, block) for block in (5, 6, "head")], [[1, 1, 2, 3], 404, [3]])
+
 
 class Council(unittest.TestCase):
     @classmethod

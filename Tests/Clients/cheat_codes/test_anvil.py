@@ -109,6 +109,14 @@ class LikeAnvil(unittest.TestCase):
         self.assertEqual([read("0x70a08231", DEV0), read("0x70a08231", DEV1), read("0xdd62ed3e", DEV0, DEV1)], [10**30, 0, 5])
         self.assertEqual(int(self.rpc("eth_getStorageAt", CONTRACT, "0x0"), 16), 0)
 
+    def test_a_token_slot_that_does_not_hold_the_balance_is_not_written(self):
+        # Every balance is the product of slots 0 and 1, like shares at an exchange rate.
+        self.rpc("anvil_setCode", CONTRACT, "0x5f54600154025f5260205ff3")
+        for slot, value in enumerate([2, 3]):
+            self.rpc("anvil_setStorageAt", CONTRACT, hex(slot), f"0x{value:064x}")
+        self.assertEqual(self.rpc.error_code("anvil_dealERC20", DEV0, CONTRACT, 0), -32000)
+        self.assertEqual(int(self.rpc("eth_call", {"to": CONTRACT}), 16), 6)
+
     def test_rollback_and_reorg_discard_the_latest_blocks(self):
         rpc = self.rpc
         rpc("anvil_mine", 2)

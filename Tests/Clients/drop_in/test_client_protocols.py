@@ -41,10 +41,10 @@ class Anvil(ToolNode):
         account = {"code": "5f5447015f52595ff3", "balance": str(10**39), "state": {word(0)[2:]: word(5)[2:]}}
         self.assertEqual(rpc("eth_call", {"to": DEV1}, "latest", {DEV1[2:]: account}), word(10**39 + 5))
 
-    def test_a_receipt_has_the_time_and_the_blob_gas_price(self):
+    def test_a_receipt_has_neither_a_time_nor_blob_fields(self):
         receipt = mined(self.rpc, self.rpc.pay())
         found = [receipt.get(name) for name in ("blockTimestamp", "blobGasPrice", "blobGasUsed")]
-        self.assertEqual(found, [hex(self.rpc.head("timestamp")), "0x1", None])
+        self.assertEqual(found, [None] * 3)
 
     def test_a_block_drops_what_cannot_pay_its_base_fee(self):
         rpc = self.rpc

@@ -15,7 +15,6 @@ class Defaults(WithCache):
         rpc("evm_mine")
         block = rpc("eth_getBlockByNumber", "latest", False)
         found["order"] = names[block["transactions"][0]]
-        found["page 0"] = rpc("ots_getBlockTransactions", 1, 0, 1)["receipts"][0]["transactionIndex"]
         found["witness header"] = type(rpc("debug_executionWitness", "0x1")["headers"][0])
         rpc("anvil_setBalance", DEV1, 1)
         found["proof fits"] = rpc("web3_sha3", rpc("eth_getProof", DEV1, [], "latest")["accountProof"][0]) == block["stateRoot"]
@@ -32,7 +31,7 @@ class Defaults(WithCache):
 
     def test_the_answers_are_anvils(self):
         self.assertEqual(self.answers(), {
-            "order": "cap", "page 0": "0x0", "witness header": str, "proof fits": False, "unknown bytes": {None},
+            "order": "cap", "witness header": str, "proof fits": False, "unknown bytes": {None},
             "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1",
             "excess gas": -32000, "repeated percentile": -32602})
 

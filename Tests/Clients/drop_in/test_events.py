@@ -82,7 +82,7 @@ class Queries(WithEmitter):
 
     def test_a_filter_starts_at_its_first_block(self):
         logs = [*self.creation["logs"], self.emit()]
-        spans = [({"fromBlock": "earliest"}, 0), ({"fromBlock": "0x0", "toBlock": "0xffff"}, 0), ({"fromBlock": "latest"}, 1), ({}, 2)]
+        spans = [({"fromBlock": "earliest"}, 0), ({"fromBlock": "0x0", "toBlock": "0xffff"}, 0), ({"fromBlock": "latest"}, 2), ({}, 2)]
         filters = [(self.rpc("eth_newFilter", self.own | span), first) for span, first in spans]
         logs.append(self.emit())
         for identifier, first in filters:

@@ -43,7 +43,7 @@ class Otterscan(SharedNode):
                 contract = deploy(rpc, DESTRUCTOR, value="0x5")
                 self.assertEqual(operations(rpc, send(rpc, to=contract)), [(SELF_DESTRUCT, contract, DEV0, "0x5")])
 
-    def test_every_call_of_a_trace_has_a_value(self):
+    def test_static_and_delegate_calls_have_no_value(self):
         leaf = self.install("60015ff3")  # Returns one zero byte.
         middle = self.install(calling(DEV1, value=5), calling(leaf, DELEGATECALL))
         self.rpc("anvil_setBalance", middle, "0x5")
@@ -51,9 +51,16 @@ class Otterscan(SharedNode):
         names = ["type", "depth", "from", "to", "value", "output"]
         self.assertEqual(self.rpc("ots_traceTransaction", self.send(to=root, value="0x3", data="0xab")), [
             dict(zip(names, row), input="0xab") for row in [
-                ("CALL", 0, DEV0, root, "0x3", "0x"), ("STATICCALL", 1, root, leaf, "0x0", "0x00"),
+                ("CALL", 0, DEV0, root, "0x3", "0x"), ("STATICCALL", 1, root, leaf, None, "0x00"),
                 ("CALL", 1, root, middle, "0x0", "0x"), ("CALL", 2, middle, DEV1, "0x5", "0x"),
-                ("DELEGATECALL", 2, middle, leaf, "0x0", "0x00")]])
+                ("DELEGATECALL", 2, middle, leaf, None, "0x00")]])
+
+    def test_a_call_of_a_precompile_is_listed_if_it_has_a_value(self):
+        identity = f"0x{4:040x}"
+        root = self.install(calling(identity), calling(identity, DELEGATECALL), calling(identity, value=2))
+        self.rpc("anvil_setBalance", root, "0x2")
+        trace = self.rpc("ots_traceTransaction", self.send(to=root))
+        self.assertEqual([(call["to"], call["value"]) for call in trace], [(root, "0x0"), (identity, "0x2")])
 
     def test_only_a_reverted_transaction_has_error_data(self):
         for target, data in [(self.install(REVERTER), "0xabcdef01"), (DEV1, "0x")]:
@@ -65,15 +72,17 @@ class Otterscan(SharedNode):
         self.assertEqual([self.rpc("ots_hasCode", contract, number) for number in (height - 1, height)], [False, True])
         self.assertEqual(self.rpc("ots_getContractCreator", contract), {"hash": receipt["transactionHash"], "creator": DEV0})
 
-    def test_the_pages_of_a_block_start_with_its_first_transaction(self):
+    def test_the_pages_of_a_block_start_at_its_end(self):
         rpc, receipts = self.rpc, self.mine_together(*[{"to": DEV1}] * 5)
         height, hashes = rpc.head("number"), [receipt["transactionHash"] for receipt in receipts]
         self.assertEqual(rpc("ots_getApiLevel"), 8)
         self.assertEqual([rpc("erigon_getHeaderByNumber", number)["number"] for number in (0, height)], ["0x0", hex(height)])
         for details in [rpc("ots_getBlockDetails", height), rpc("ots_getBlockDetailsByHash", receipts[0]["blockHash"])]:
             self.assertEqual(details["block"]["transactionCount"], 5)
-        for number in [0, 1, 2, 3, 2**62]:
-            page, expected = rpc("ots_getBlockTransactions", height, number, 2), hashes[2 * number:2 * number + 2]
+        for direction, beyond, expected in [("Before", 2**64 - 1, hashes[::-1]), ("After", height - 1, hashes[::-1]), ("After", 2**64 - 1, [])]:
+            self.assertEqual([one["hash"] for one in rpc(f"ots_searchTransactions{direction}", DEV0, beyond, 1)["txs"]], expected)
+        for number, expected in [(0, hashes[3:]), (1, hashes[1:3]), (2, hashes[:1]), (3, []), (2**62, [])]:
+            page = rpc("ots_getBlockTransactions", height, number, 2)
             self.assertEqual(page["fullblock"]["transactionCount"], 5)
             self.assertEqual([one["hash"] for one in page["fullblock"]["transactions"]], expected)
             self.assertEqual([one["transactionHash"] for one in page["receipts"]], expected)

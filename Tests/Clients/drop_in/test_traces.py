@@ -94,14 +94,26 @@ class Lists(SharedNode):
             self.assertEqual([trace["blockNumber"] - first for trace in traces], blocks, fields)
         self.assert_error(-32602, "is after toBlock", "trace_filter", {"toBlock": hex(first)})
 
+    def test_a_filter_can_name_its_block_by_hash(self):
+        block = {"blockHash": self.mine_together(*[{"to": DEV1}] * 3)[0]["blockHash"]}
+        traces = self.rpc("trace_block", "latest")
+        self.send(to=DEV1)
+        for fields, expected in [({"fromBlock": None}, traces), ({"after": 1, "count": 1}, traces[1:2]), ({"toAddress": [DEV0]}, [])]:
+            self.assertEqual(self.rpc("trace_filter", block | fields), expected)
+        for bound in ("fromBlock", "toBlock"):
+            self.assert_error(-32602, "blockHash", "trace_filter", block | {bound: "0x1"})
+
     def test_unknown_blocks_and_transactions_give_null_or_an_error(self):
         future = hex(self.rpc.head("number") + 1)
         for request in [
             ("trace_transaction", UNKNOWN), ("trace_get", UNKNOWN, []), ("trace_replayTransaction", UNKNOWN, ["trace"]),
-            ("trace_transactionOpcodeGas", UNKNOWN), ("trace_replayBlockTransactions", future, ["trace"]),
+            ("trace_transactionOpcodeGas", UNKNOWN),
         ]:
             self.assertIsNone(self.rpc(*request), request)
         for request in [
+            ("trace_replayBlockTransactions", future, ["trace"]), ("trace_call", {"to": DEV1}, [], future),
+            ("trace_call", {"to": DEV1}, [], word(1)), ("trace_callMany", [], future), ("trace_rawTransaction", "0x", [], future),
+            ("debug_getRawBlock", future), ("debug_getRawHeader", future), ("trace_filter", {"blockHash": word(1)}),
             ("trace_filter", {"toBlock": future}), ("trace_filter", {"fromBlock": future}),
             ("trace_blockOpcodeGas", future), ("debug_traceBlockByNumber", future), ("debug_accountInfoAt", future, 0, DEV0),
         ]:
@@ -356,6 +368,16 @@ class StateFiles(SharedNode):
             self.assertEqual(loaded.answer(*request).get("error"), error)
         self.assertEqual(loaded("trace_replayBlockTransactions", "0x0", ["trace"]), [])
 
+    def test_a_replay_that_contradicts_a_loaded_receipt_is_refused(self):
+        # It fails unless CLZ exists, which Osaka has introduced.
+        receipts = self.mine_together({"to": DEV1}, {"to": self.install("5f1e")}, {"to": DEV1})
+        hashes = [receipt["transactionHash"] for receipt in receipts]
+        file = temporary_folder(self.addCleanup) / "state.json"
+        file.write_bytes(gzip.decompress(bytes.fromhex(self.rpc("anvil_dumpState", True)[2:])))
+        loaded = start(self.addCleanup, "--load-state", file, "--hardfork", "prague")
+        self.assertEqual([loaded.error_code("debug_traceTransaction", sent) for sent in hashes], [None, -32000, -32000])
+        self.assertIn(hashes[1], loaded.answer("trace_replayBlockTransactions", receipts[0]["blockNumber"], [])["error"]["message"])
+
 
 class Forks(SharedNode):
     @classmethod
@@ -394,6 +416,10 @@ class Forks(SharedNode):
         for fields in [{}, {"toAddress": [self.register]}, {"fromAddress": [DEV0], "after": 2}]:
             earlier = self.origin("trace_filter", {"fromBlock": "0x0", "toBlock": self.pinned["blockNumber"], **fields})
             self.assertEqual(self.rpc("trace_filter", {"fromBlock": "0x0", **fields}), earlier + own)
+        # The origin has a block after the pinned one too.
+        hashes = [self.origin("eth_getBlockByNumber", hex(height), False)["hash"] for height in (4, 5, 6)]
+        self.assertEqual([self.rpc("trace_filter", {"blockHash": block}) for block in hashes[:2]], [self.origin("trace_block", height) for height in (4, 5)])
+        self.assert_error(-32001, "not found", "trace_filter", {"blockHash": hashes[2]})
 
     def test_later_blocks_are_traced_on_the_state_of_the_origin(self):
         rpc, fresh = self.rpc, new_address()
