@@ -136,7 +136,7 @@ class Strangers(Access):
         self.expect_control(child, mnemonic)
 
     def test_shards(self):
-        self.up(rpcToken=True, shards=2, automine=None, blockTime="200ms")
+        self.up(rpcToken=True, shards=2, automine=None, blockTime="1s")
         token, mnemonic = self.expect_private()
         self.expect_no_control(self.folder / "children/shard1", mnemonic, 4)
         router = Client(self.json("shards status")["url"])

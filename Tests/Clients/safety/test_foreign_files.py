@@ -169,7 +169,7 @@ class Features(WithForeignFiles):
         self.finish()
 
     def test_shards(self):
-        self.up(shards=2, automine=None, blockTime="250ms")
+        self.up(shards=2, automine=None, blockTime="1s")
         self.steps("snapshot save one", "shards kill-router", "up", "shards balancer off", "snapshot restore one")
         self.finish()
 

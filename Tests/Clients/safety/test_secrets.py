@@ -155,7 +155,7 @@ class Text(Touring):
         self.tour(tours.SERVICES)
 
     def test_shards(self):
-        self.private_network(shards=2, automine=None, blockTime="250ms")
+        self.private_network(shards=2, automine=None, blockTime="1s")
         self.tour(tours.SHARDS)
 
     def test_a_gateway(self):
@@ -232,7 +232,7 @@ class Servers(Secrets):
             self.attempt(f"{line} --dir child")
 
     def test_the_router_and_services(self):
-        self.private_network(shards=2, automine=None, blockTime="250ms")
+        self.private_network(shards=2, automine=None, blockTime="1s")
         self.command("channel up --empty")
         self.command("plasma up")
         self.ask_everything("the router", self.json("shards status")["url"])
