@@ -383,8 +383,8 @@ def lost_log_is_reported(channels):
     net = int(channels.channels()["hub2", "bob"]["net"])
     channels.run("close", "bob", "hub2", "--no-wait")
     channels.chain.wait("bob's answer", lambda: channels.nodes()["bob"]["status"]["counts"].get("closeAnswered"))
-    # The chain has had a child, so it seals each of these blocks.
-    channels.chain.ask("hardhat_mine", PAST_SETTLEMENT)
+    # The chain has had a child, so it seals each of these blocks. One request for all of them would have a time limit.
+    channels.network.run("mine", str(int(PAST_SETTLEMENT, 16)))
     channels.chain.ask("evm_increaseTime", 500)
     settled = channels.run("close", "bob", "hub2")
     expect(int(settled["net"]) == -net, f"expected {-net}, found {settled}")
