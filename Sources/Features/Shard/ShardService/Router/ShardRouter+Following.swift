@@ -61,6 +61,8 @@ extension ShardRouter {
         while case let known = rebuild.map({ Self.next(of: $0.index) }) ?? peek(Self.next), let known,
             known.height <= head
         {
+            // Reads ignore a cancellation, and a long chain takes minutes to index.
+            try Task.checkCancellation()
             let (summary, final) = try await read(block: known.height, after: known.heights)
             guard try await root.contains(tip) else { return }
             // Older blocks do not matter to the balancer, and recovering their senders would slow a rebuild down.
