@@ -16,7 +16,7 @@ import plan  # noqa: E402
 import run  # noqa: E402
 from catalog import CLIENT_PACKAGES, VYPER_PACKAGES, Catalog, DeclarationError  # noqa: E402
 from changes import ChangeError, Impact, changed_files, files_of, text_of  # noqa: E402
-from costs import Cost, divide  # noqa: E402
+from costs import UNKNOWN, Cost, divide  # noqa: E402
 from scheduler import Lane  # noqa: E402
 from swift_parts import CORE_MODULES, PROCESS_MODULES, PROCESS_SHARDS, SIGNAL_MODULES, SOCKET_MODULES, is_swift  # noqa: E402
 
@@ -38,6 +38,14 @@ class PlanTests(unittest.TestCase):
     def test_shares_take_about_equally_long(self):
         parts = [(name, Cost(seconds, 0)) for name, seconds in {"a": 1, "b": 2, "c": 3, "d": 6}.items()]
         self.assertEqual(divide(parts, 2), [["d"], ["a", "b", "c"]])
+
+    def test_more_and_a_share_fit_into_the_time_of_ci(self):
+        """On two cores. CI has 5,400 s, a build takes up to 900, and a slow machine needs 1.6 times the recorded durations."""
+        timed = [part for part in self.quick.more() if part.lane is Lane.TIMED]
+        seconds = sum((part.cost or UNKNOWN).seconds * (1 if part.is_large else part.load / 2) for part in timed)
+        self.assertLessEqual(seconds, 2_500, 'give long parts `tier = "all"`')
+        for share in self.quick.shares():
+            self.assertLessEqual(sum(part.cost.seconds for part in self.quick.parts_of(share) if part.cost), seconds / 3)
 
     def test_the_longest_part_starts_first(self):
         self.assertEqual(self.names_of_tests(self.quick.selection(["examples", "specification"])), ["specification", "examples"])
