@@ -22,6 +22,7 @@ final class DevelopmentChain: ChainQueries {
     let rhythm: BlockRhythm?
     let sending: any TransactionSending
     let calls: any CallRunning
+    let miningCalls: MiningCalls = .init()
 
     init(_ context: RPCContext) {
         (chain, blocks, profile, origin) = (context.chain, context.blocks, context.profile, context.origin)

@@ -54,10 +54,10 @@ extension DevelopmentChain {
     func waitForBlock(_ last: Height) async throws(RPCError) {
         while case let height = chain.headHeight, height < last {
             let fetched: UInt64? = origin?.fetchCount
+            let hasMoved: Bool = await events.heads.wait(atMost: Self.orderPatience) { chain.headHeight != height }
+            guard chain.headHeight >= height else { throw .server("the chain was rolled back while mining") }
             // The proposer of a fork may still be fetching.
-            guard await waitForHead(height + 1, atMost: Self.orderPatience) || origin?.fetchCount != fetched else {
-                throw Self.timeout("block \(last)")
-            }
+            guard hasMoved || origin?.fetchCount != fetched else { throw Self.timeout("block \(last)") }
         }
     }
 

@@ -20,7 +20,7 @@ private let detailedBlocksMax: UInt64 = 1_000
 
 private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
     let one: RPCMethod = .asking(CheatCodeAPI.mine) { options throws(RPCError) in
-        _ = try await context.mine(options, blocksMax: .max)
+        try await context.mine(options, blocksMax: .max) { _ in }
         return context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0"
     }
     let detailed = CheatCodeMethod.anvil_mine_detailed.withAliases.map { method in
@@ -28,12 +28,13 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
             method, "Mines like evm_mine, and returns the new blocks with their transactions.", one.parameters,
             result: "array of objects",
             .asking { arguments, writer throws(RPCError) in
-                let heights = try await context.mine(
-                    arguments.parameters(of: CheatCodeAPI.mine), blocksMax: detailedBlocksMax)
                 writer.beginArray()
-                for height in heights {
-                    guard let block = try context.blocks.block(at: height) else { throw .headerNotFound }
-                    try context.writeWithOutputs(block, to: &writer)
+                try await context.mine(arguments.parameters(of: CheatCodeAPI.mine), blocksMax: detailedBlocksMax) {
+                    heights throws(RPCError) in
+                    for height in heights {
+                        guard let block = try context.blocks.block(at: height) else { throw .headerNotFound }
+                        try context.writeWithOutputs(block, to: &writer)
+                    }
                 }
                 writer.endArray()
             })
@@ -51,7 +52,9 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
                 }
             }
             let tail: UInt64 = min(context.dialect(of: method.name).sealedTail, context.cheatCodes.tool.sealedTail)
-            try await context.mine(blocks ?? 1, secondsBetween: step, after: first, sealedTail: tail)
+            _ = try await context.miningCalls.run { () throws(RPCError) in
+                try await context.mine(blocks ?? 1, secondsBetween: step, after: first, sealedTail: tail)
+            }
         }
     }
     return [one] + detailed + many
@@ -128,13 +131,17 @@ extension DevelopmentChain {
         try await apply(.miningMode(mode.paused(isMiningPaused())))
     }
 
-    /// Mines as the options in argument 0 say, and returns the heights of the new blocks.
-    fileprivate func mine(_ options: MiningOptions?, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
+    /// Mines as the options in argument 0 say, and passes the heights of the new blocks to `read`.
+    fileprivate func mine(
+        _ options: MiningOptions?, blocksMax: UInt64, then read: (Range<Height>) throws(RPCError) -> Void
+    ) async throws(RPCError) {
         let blocks: UInt64 = (options ?? MiningOptions()).blocks
         guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
         var first: [Override.Change] = []
         if let timestamp = options?.timestamp { first = [try nextTimestamp(timestamp, in: cheatCodes.tool)] }
-        return try await mine(blocks, after: first, sealedTail: cheatCodes.tool.sealedTail)
+        try await miningCalls.run { () throws(RPCError) in
+            try read(await mine(blocks, after: first, sealedTail: cheatCodes.tool.sealedTail))
+        }
     }
 
     /// Writes a block whose transactions also have `output`, and `revertReason` if they have given one.

@@ -34,6 +34,7 @@ extension DevelopmentChain {
     fileprivate func rollBack(_ depth: UInt64, by eras: any RollbackService, as tool: ToolProfile)
         async throws(RPCError)
     {
+        await miningCalls.waitForAll()
         let kept: PendingWork? = try await keptWork(as: tool)
         let unrequested: Set<UInt64> = await unrequestedIDs()
         _ = try await eras.rollBack { [self] () throws(RPCError) in
@@ -52,6 +53,7 @@ extension DevelopmentChain {
     fileprivate func reorganize(_ plan: ReorgPlan, by eras: any RollbackService, as tool: ToolProfile)
         async throws(RPCError)
     {
+        await miningCalls.waitForAll()
         let kept: PendingWork? = try await keptWork(as: tool)
         let unrequested: Set<UInt64> = await unrequestedIDs()
         // Only the plan decides what the new blocks contain, so nothing is mined by itself meanwhile.

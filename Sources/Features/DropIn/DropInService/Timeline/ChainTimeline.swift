@@ -78,6 +78,7 @@ final class ChainTimeline: Sendable {
 
     /// Returns false if the snapshot is unknown or no longer valid. A revert that has failed can be tried again.
     func revert(to shown: UInt256, as caller: Caller, by eras: any RollbackService) async throws(RPCError) -> Bool {
+        if caller != .tree { await context.miningCalls.waitForAll() }
         let numbers: NumberedSnapshots? = caller == .tool ? numbers : nil
         let id: UInt256? = if let numbers { try numbers.id(of: shown) } else { ChainMoment.togglingMask(of: shown) }
         guard let id, try await reportingErrors({ try await restore(id, as: caller, by: eras) }) else { return false }
@@ -99,6 +100,7 @@ final class ChainTimeline: Sendable {
 
     /// - Parameter wanted: Nil for a chain that is no fork.
     func reset(forking wanted: ForkSettings?, by eras: any RollbackService) async throws(RPCError) {
+        await context.miningCalls.waitForAll()
         try await reportingErrors {
             if try await !replaceGenesis(ifOtherThan: wanted) { try await rollBackToFirstBlock(by: eras) }
         }
@@ -108,7 +110,10 @@ final class ChainTimeline: Sendable {
         try instance.renew()
     }
 
-    func load(_ dump: AnvilDump) async throws(RPCError) { try await reportingErrors { try await loading.load(dump) } }
+    func load(_ dump: AnvilDump) async throws(RPCError) {
+        await context.miningCalls.waitForAll()
+        try await reportingErrors { try await loading.load(dump) }
+    }
 
     private func restore(_ id: UInt256, as caller: Caller, by eras: any RollbackService) async throws -> Bool {
         let own: UInt256 = ChildSnapshots.ownPart(of: id)
