@@ -90,6 +90,9 @@ class StateFiles(unittest.TestCase):
         self.assertEqual(found, [balance, "0x1", REVERTER])
         self.assertEqual((int(rpc("eth_getStorageAt", CONTRACT, "0x1"), 16), rpc.head("number")), (9, 5))
         self.assertIn(rpc.head("timestamp") - timestamp, range(DEADLINE))
+        now = int(time.time())
+        rpc("evm_mine")
+        self.assertIn(rpc.head("timestamp") - now, range(DEADLINE))
 
     def test_a_state_of_several_blocks_is_loaded_and_dumped_whole(self):
         storage = {f"0x{slot:064x}": f"0x{slot + 1:064x}" for slot in range(10_000)}
@@ -172,7 +175,7 @@ class Options(unittest.TestCase):
                 rpc("evm_revert", snapshot)
 
     def test_quick_blocks_keep_to_the_clock_and_a_high_fee_raises_no_price(self):
-        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE)
+        _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--allow-equal-timestamps")
         for _ in range(100):
             rpc("eth_sendTransactionSync", {"to": STRANGER, "gasPrice": hex(100 * GWEI)})
         self.assertLessEqual(rpc.head("timestamp"), time.time())

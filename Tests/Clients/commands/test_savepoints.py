@@ -17,6 +17,7 @@ SMALL = {"council": 1, "rangers": 1}
 CHILD = ("--validators", "1", "--rangers", "1", "--block-time", "0")
 UNAUTHORIZED = 4100
 DAY = 86_400
+MINING_GETTERS = ("anvil_getAutomine", "anvil_getIntervalMining", "anvil_getMiningPaused")
 
 # Each cheat code that sets something, with arguments that differ from its default.
 SETTERS: list[tuple[Any, ...]] = [
@@ -28,7 +29,7 @@ SETTERS: list[tuple[Any, ...]] = [
     ("anvil_setNextBlockTimestamp", 4_000_000_000), ("anvil_setNextBlockPrevRandao", word(7)),
     ("anvil_setNextBlockBaseFeePerGas", "0x7"),
     # Last, because with an interval, a time jump waits for a block with the relayers' transactions.
-    ("anvil_setIntervalMining", 3_600)]
+    ("anvil_setIntervalMining", 3_600), ("anvil_setMiningPaused", True)]
 
 # The other methods that need the token, without their namespaces.
 OTHER_METHODS = {
@@ -91,7 +92,7 @@ class Isolation(unittest.TestCase):
             "account": [first(method, STRANGER, "latest") for method in ("eth_getBalance", "eth_getTransactionCount")],
             "contract": [first("eth_getCode", CONTRACT, "latest"), first("eth_getStorageAt", CONTRACT, "0x1", "latest")],
             "senders": [may_send(first, sender) for sender in (STRANGER, FRIEND, CONTRACT)],
-            "mining": [first.answer(method).get("result") for method in ("anvil_getAutomine", "anvil_getIntervalMining")]}
+            "mining": [first.answer(method).get("result") for method in MINING_GETTERS]}
 
     def saved(self, root: firetower.Network) -> dict[str, Any]:
         settings: dict[str, Any] = json.loads((root.folder / ".savepoints" / root.rpc("testnet_savepoint")).read_text())

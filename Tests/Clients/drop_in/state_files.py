@@ -58,12 +58,12 @@ class WithFile(WithCache):
         self.assertEqual(self.process.wait(DEADLINE), 0)
         return json.loads(self.file.read_bytes())
 
-    def expect_continuation(self, rpc, head):
-        """Mines a block."""
+    def expect_continuation(self, rpc, head, timestamp=None):
+        """Mines a block, which must have about this timestamp or else the head's."""
         self.assertEqual((block(rpc), rpc("eth_blockNumber")), (head, head["number"]))
         rpc("evm_mine")
         self.assertEqual((block(rpc)["parentHash"], rpc.head("number")), (head["hash"], int(head["number"], 16) + 1))
-        self.assertIn(rpc.head("timestamp") - int(head["timestamp"], 16), range(5 * DEADLINE))
+        self.assertIn(rpc.head("timestamp") - (timestamp or int(head["timestamp"], 16)), range(5 * DEADLINE))
 
     def expect_block_hash(self, rpc, height):
         call, expected = {"to": PROBE, "data": word(height)}, block(rpc, height)["hash"]

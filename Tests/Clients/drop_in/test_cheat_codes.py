@@ -3,6 +3,7 @@
 import itertools
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from support.anvil import start_anvil
 from support.bytecode import REVERTER, returning
@@ -118,6 +119,58 @@ class Time(Council):
         # The chain is now ahead of its clock.
         self.assertEqual(self.steps(4, 0) + self.steps(1), [0, 0, 0, 0, 1])
 
+    def test_automined_blocks_get_later_seconds(self):
+        times = [int(mined(self.rpc, self.rpc.pay())["blockTimestamp"], 16) for _ in range(5)]
+        self.assertEqual(times, sorted(set(times)))
+
+    def test_a_time_increase_is_added_to_the_timestamp_interval(self):
+        rpc, start = self.rpc, self.mine_time()
+        rpc("evm_increaseTime", 100)
+        rpc("anvil_setBlockTimestampInterval", 7)
+        rpc("evm_increaseTime", 1_000)
+        snapshot = rpc("evm_snapshot")
+        self.assertEqual([self.mine_time() - start for _ in range(2)], [1_107, 1_114])
+        rpc("evm_revert", snapshot)
+        self.assertEqual([self.mine_time() - start, *self.steps(2, 50), *self.steps(2, 0)], [1_107, 57, 57, 7, 7])
+        rpc("evm_setNextBlockTimestamp", start + 5_000)
+        rpc("evm_increaseTime", 100)
+        self.assertEqual(self.mine_time(), start + 5_000)
+        rpc("evm_setTime", start + 9_000)
+        self.assertEqual(self.mine_time(), start + 9_007)
+
+    def test_a_revert_and_a_reset_keep_to_real_time_but_a_rollback_does_not(self):
+        rpc, first = self.rpc, self.rpc.head("timestamp")
+        wait_until("block 0 is in the past", lambda: time.time() > first + 3)
+        for undo in ["evm_revert", rpc("evm_snapshot")], ["anvil_reset"]:
+            rpc("evm_increaseTime", 1_000)
+            self.mine()
+            rpc(*undo)
+            self.assertEqual(rpc("evm_increaseTime", 0), 0)
+        self.mine()
+        start = time.time()
+        rpc("anvil_rollback", 1)
+        self.assertLessEqual(rpc("evm_increaseTime", 0), first - start + 2)
+
+    def test_a_pause_holds_back_blocks_and_outlasts_other_changes(self):
+        def state(node):
+            return [node(f"anvil_get{name}") for name in ("MiningPaused", "Automine", "IntervalMining")]
+
+        rpc, snapshot = self.rpc, self.rpc("evm_snapshot")
+        self.addCleanup(rpc, "anvil_setMiningPaused", False)
+        self.assertIsNone(rpc("anvil_setMiningPaused", True))
+        rpc("evm_setIntervalMining", 900)
+        self.assertEqual(state(self.ranger), [True, False, 900])
+        rpc("evm_setAutomine", True)
+        for change in ["evm_revert", snapshot], ["evm_mine"], ["anvil_reorg", 1, []], ["anvil_rollback", 1], ["anvil_reset"]:
+            rpc(*change)
+            self.assertEqual(state(rpc), [True, True, None], change)
+        sent = [rpc.pay(), rpc.pay()]
+        self.assertEqual(self.mine()["transactions"], sent)
+        waiting = rpc.pay()
+        self.assertEqual(rpc.head("number"), 1)
+        rpc("anvil_setMiningPaused", False)
+        self.assertEqual([mined(rpc, waiting)["blockNumber"], *state(rpc)], ["0x2", False, True, None])
+
     def test_timestamps_are_set_repeated_and_spaced(self):
         rpc, start = self.rpc, self.rpc.head("timestamp")
         rpc("evm_setNextBlockTimestamp", start)
@@ -184,7 +237,7 @@ class Blocks(Council):
     def test_contracts_see_the_beacon_root_and_the_randomness(self):
         rpc, query = self.rpc, {"to": BEACON_ROOTS, "data": word(2**33)}
         rpc("anvil_setCode", CONTRACT, returning("44"))
-        rpc("anvil_setNextBlockPrevRandao", word(5))
+        rpc("anvil_setPrevRandao", word(5))
         rpc("anvil_setNextBlockParentBeaconBlockRoot", word(6))
         rpc("evm_setNextBlockTimestamp", 2**33)
         for tag in "pending", "latest":
@@ -320,6 +373,13 @@ class Reorgs(Council):
         self.assertEqual([block(rpc, 1), rpc.head("number"), rpc("eth_getBalance", OTHER)], [kept, 6, "0x4"])
         self.assertEqual([rpc("eth_getStorageAt", CONTRACT, "0x0"), rpc("eth_getCode", created)], [word(1), "0x"])
         self.assertEqual(mined(rpc, rpc.pay())["blockNumber"], "0x7")
+
+    def test_a_revert_waits_for_a_mining_call(self):
+        rpc, snapshot = self.rpc, self.rpc("evm_snapshot")
+        with ThreadPoolExecutor() as pool:
+            mining = pool.submit(Client(rpc.url), "evm_mine_detailed", {"blocks": 30})
+            wait_until("the first block", lambda: rpc.head("number"))
+            self.assertEqual([rpc("evm_revert", snapshot), len(mining.result()), rpc.head("number")], [True, 30, 0])
 
     def test_wrong_arguments_discard_nothing(self):
         head = self.mine()

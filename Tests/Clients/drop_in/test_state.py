@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from drop_in.state_files import CALLER, PROBE, WithFile, block, dump, encoded, history, send
@@ -144,7 +145,7 @@ class Restarts(WithFile):
             self.file.write_text(json.dumps({"block": environment | {"timestamp": "0x7000", "prevrandao": word(3)}, "accounts": accounts}))
             rpc = self.start()
             self.assertEqual([rpc.head(name) for name in ("number", "timestamp", "gasLimit", "mixHash")], [5, 0x7000, 10**7, 3])
-            self.expect_continuation(rpc, block(rpc))
+            self.expect_continuation(rpc, block(rpc), int(time.time()))
             self.assertEqual((rpc.head("baseFeePerGas"), block(rpc)["miner"], rpc("eth_getBalance", CONTRACT)), (7 * GWEI, STRANGER, "0x9"))
             blocks = [block(rpc, height) for height in range(7)]
             self.assertEqual([one["parentHash"] for one in blocks[1:]], [one["hash"] for one in blocks[:-1]])

@@ -165,10 +165,11 @@ class Pool(SharedNetwork):
         rpc.pay(DEV1)
         self.assertEqual((rpc("debug_clearTxpool"), self.counts()), (None, (0, 0)))
 
-    def test_the_highest_fee_cap_comes_first(self):
-        fees = [{"gasPrice": GWEI}, {"gasPrice": GWEI + 1}, {"maxFeePerGas": 2 * GWEI, "maxPriorityFeePerGas": 1}]
+    def test_the_highest_tip_comes_first(self):
+        base = int(self.rpc("eth_baseFee"), 16)
+        fees = [{"gasPrice": base + 1}, {"gasPrice": base + 3}, {"maxFeePerGas": 9 * GWEI, "maxPriorityFeePerGas": 2}]
         sent = [self.rpc.pay(sender, **fee) for sender, fee in zip(self.rpc("eth_accounts"), fees, strict=False)]
-        self.assertEqual(self.mine(), [sent[2], sent[1], sent[0]])
+        self.assertEqual(self.mine(), [sent[1], sent[2], sent[0]])
 
     def test_only_a_higher_price_replaces_a_transaction(self):
         rpc, kept = self.rpc, []
