@@ -9,6 +9,9 @@ public struct ForkSettings: Hashable, Sendable {
     /// Further URLs of the same chain. Another `url` may be another chain, so it clears them.
     public var fallbackURLs: [String] = []
     public var headers: [String] = []
+    /// The headers from before a client changed the URL, and the scheme, host and port of each URL that they were for.
+    package var firstHeaders: [String] = []
+    package var firstHeaderServers: [String] = []
     /// Nil for the latest block. A negative number counts back from that.
     public var blockNumber: Int64?
     /// The fork starts after this transaction. It applies only to the first start, so no file has it.
@@ -74,6 +77,8 @@ public struct ForkSettings: Hashable, Sendable {
         fields.optional("url", \.url, .string.concealed)
         fields.defaulted("fallbackUrls", \.fallbackURLs, .array(.string, max: urlsMax - 1).concealed)
         fields.defaulted("headers", \.headers, .array(.string, max: headersMax).concealed)
+        fields.sparse("firstHeaders", \.firstHeaders, .array(.string, max: headersMax).concealed)
+        fields.sparse("firstHeaderServers", \.firstHeaderServers, .array(.string, max: urlsMax).concealed)
         fields.optional("blockNumber", \.blockNumber, number)
         fields.defaulted("offline", \.isOffline, .bool)
         fields.defaulted("prefersCache", \.prefersCache, .bool)

@@ -68,13 +68,20 @@ private func urlMethod(_ origin: NodeOrigin?, _ node: NodeContext) -> RPCMethod 
 }
 
 extension ForkSettings {
-    /// Any client of a node can name the URL, so the headers, which hold keys, go to no other server.
+    /// Any client of a node can name the URL, so the headers, which hold keys, go only to the servers that they were
+    /// given for.
     func moved(to url: String) -> ForkSettings {
         var settings: ForkSettings = self
-        let (old, new): (RPCAddress?, RPCAddress?) = (
-            self.url.flatMap { try? RPCAddress(provider: $0) }, try? RPCAddress(provider: url)
-        )
-        if old == nil || old?.description != new?.description { settings.headers = [] }
+        func server(_ url: String?) -> String? { url.flatMap { try? RPCAddress(provider: $0) }?.description }
+        let current: [String] = ([self.url] + fallbackURLs).compactMap(server)
+        if firstHeaders.isEmpty, !headers.isEmpty {
+            settings.firstHeaders = headers
+            settings.firstHeaderServers = current
+        }
+        let next: String? = server(url)
+        if !current.contains(where: { $0 == next }) {
+            settings.headers = firstHeaderServers.contains { $0 == next } ? firstHeaders : []
+        }
         (settings.url, settings.fallbackURLs) = (url, [])
         return settings
     }
