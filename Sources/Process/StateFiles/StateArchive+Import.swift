@@ -70,7 +70,7 @@ extension StateArchive {
     /// Counts the entries that belong to replaced blocks. The node that wrote the dump did not serve those either.
     ///
     /// - Parameter entries: The items of `transactions` that are in none of the blocks to be served.
-    /// - Throws: If one belongs to the dump's own chain, unless the origin of the fork serves it.
+    /// - Throws: If one belongs to the dump's own chain, unless the origin of the fork has a block at its height.
     private static func countReplaced(among entries: [JSONValue], of dump: AnvilDump, above origin: Origin.Pin?)
         throws(JSONMismatch) -> Int
     {
@@ -94,6 +94,10 @@ extension StateArchive {
             }
             if let inherited, height <= inherited { continue }
             guard let origin, inherited == nil else { throw .unserved("its block \(height) is missing") }
+            guard height > origin.number else {
+                replaced += 1
+                continue
+            }
             throw .unserved("its block \(height) does not descend from block \(origin.number) of the fork's origin")
         }
         return replaced
