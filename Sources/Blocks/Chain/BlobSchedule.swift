@@ -29,7 +29,7 @@ public struct BlobSchedule: Hashable, Sendable {
 
 extension BlobSchedule {
     /// EIP-7918's BLOB_BASE_COST in gas, of which the reserve price of a blob is the base fee.
-    private static let blobBaseCost: Gas = 1 << 13
+    package static let blobBaseCost: Gas = 1 << 13
 
     /// Ethereum's schedule at the start of `hardfork`.
     public init(_ hardfork: Hardfork) {

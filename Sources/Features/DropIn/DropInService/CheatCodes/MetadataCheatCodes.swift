@@ -123,6 +123,21 @@ extension JSONWriter {
             "forkBlockNumber": context.origin.map { .number(String($0.pinned.pin.number)) } ?? .null,
             "forkRetryBackoff": .null,
         ])
+        if isNext { blobParameters(context.profile.blobSchedule, under: context.profile.fork(of: head.header)) }
         endObject()
+    }
+
+    /// A fork of this node prices blobs with them. Before Cancun, anvil reports those of Cancun.
+    private mutating func blobParameters(_ schedule: BlobSchedule?, under fork: Fork) {
+        let blobs: BlobRules = .init(
+            schedule: schedule ?? BlobSchedule(Hardfork.cancun), under: fork >= .osaka ? .osaka : .prague)
+        name("blobParams")
+        value([
+            "targetBlobCount": .number(String(blobs.schedule.target)),
+            "maxBlobCount": .number(String(blobs.schedule.max)),
+            "updateFraction": .quantity(blobs.schedule.baseFeeUpdateFraction), "minBlobFee": "0x1",
+            "maxBlobsPerTx": .number(String(blobs.transactionBlobsMax)),
+            "blobBaseCost": .number(String(fork >= .osaka ? BlobSchedule.blobBaseCost : 0)),
+        ])
     }
 }
