@@ -21,7 +21,7 @@ struct HistoryFees {
 
     /// Nil if the range has only the chain's own blocks, or if the arguments are invalid.
     init?(_ arguments: Arguments, _ context: RPCContext, _ history: any ChainHistory) {
-        guard let reference = try? arguments.block(1), let asked = try? arguments.read(0, looseQuantity), asked > 0
+        guard let reference = try? arguments.block(1), let asked = try? context.feeHistoryCount(arguments), asked > 0
         else { return nil }
         let newest: Height = if case .height(let height) = reference { height } else { context.chain.headHeight }
         (self.context, self.history, percentiles) = (context, history, arguments[2]?.array ?? [])

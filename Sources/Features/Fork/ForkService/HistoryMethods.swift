@@ -22,6 +22,8 @@ private enum Subject {
     case transaction
     /// The transaction whose sender transaction hash is argument 0.
     case senderHash(method: String)
+    /// The transaction with the sender and the nonce in arguments 0 and 1.
+    case senderAndNonce
     /// The logs of a block that the filter names by hash. Ranges are split where logs are collected.
     case logs
     /// The fees of the blocks up to argument 1.
@@ -48,6 +50,7 @@ private enum Subject {
         case (EthMethod.eth_getAccount.rawValue, _):
             self = method.name == method.originalName || isNative ? .state(1) : .proof(1)
         case (EthMethod.eth_getProof.rawValue, .state(let index, _)): self = .proof(index)
+        case (EthMethod.eth_getTransactionBySenderAndNonce.rawValue, _): self = .senderAndNonce
         case (EthMethod.eth_feeHistory.rawValue, _): self = .fees
         case (DebugMethod.debug_traceCall.rawValue, _): self = .tracedCall
         case (KaiaMethod.klay_getTransactionBySenderTxHash.rawValue, _),
@@ -90,6 +93,17 @@ func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ history: an
                 .asking { arguments, writer throws(RPCError) in
                     guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
                     try writer.large(result, in: context)
+                })
+        case (.asking(let own), .senderAndNonce):
+            return method.replacing(
+                .asking { arguments, writer throws(RPCError) in
+                    // The fork's own search fails where it reaches the origin's blocks.
+                    do throws(RPCError) { try await own(arguments, &writer) } catch {
+                        let sender: Address = try arguments.address(0)
+                        let nonce: UInt64 = try arguments.read(1, looseQuantity)
+                        guard let found = try history.transaction(from: sender, nonce: nonce) else { throw error }
+                        try writer.large(found, in: context)
+                    }
                 })
         case (.reading(let own), .fees):
             return method.replacing(
@@ -178,8 +192,15 @@ private struct HistoryRoute: Sendable {
             return try forward(arguments, blockAt: 1, includingPin: arguments[2]?["txIndex"]?.isNull == false)
         case .proof(let index):
             // Cheat codes may have changed the state that "latest" means.
-            guard (try? arguments.blockOrHash(index)) != .latest else { return nil }
-            return try forward(arguments, blockAt: index, includingPin: true)
+            if (try? arguments.blockOrHash(index)) != .latest,
+                let earlier = try forward(arguments, blockAt: index, includingPin: true)
+            {
+                return earlier
+            }
+            guard method == EthAPI.proof.name, context.tool(arguments).provesUnchangedAccountsAtOrigin else {
+                return nil
+            }
+            return try history.proofOfUnchangedAccount(arguments, in: context)
         case .logs:
             guard let hash = arguments[0]?["blockHash"]?.word?.hash, try height(of: .hash(hash)) != nil else {
                 return nil
@@ -190,7 +211,7 @@ private struct HistoryRoute: Sendable {
                 return nil
             }
             throw .server("block \(height) is the origin's: use eth_getBlockByNumber")
-        case .transaction, .senderHash, .fees: return nil
+        case .transaction, .senderHash, .senderAndNonce, .fees: return nil
         }
     }
 

@@ -76,7 +76,7 @@ extension RPCContext {
         let countMax = percentiles.isEmpty ? limits.feeHistoryBlocksMax : limits.feeHistoryRewardBlocksMax
         // The origin of a fork answers for its own blocks.
         let own: UInt64 = origin == nil ? newest + 1 : newest - min(newest, firstHeight)
-        let count = min(try arguments.read(0, blockCountArgument), UInt64(countMax), own)
+        let count = min(try feeHistoryCount(arguments), UInt64(countMax), own)
         guard count > 0 else { return writer.emptyFeeHistory() }
         let heights = (newest + 1 - count)...newest
         let rewards = try percentiles.isEmpty ? nil : rewards(ofBlocksAt: heights, at: percentiles)
@@ -179,6 +179,14 @@ private func blockCountArgument(_ value: JSONValue) throws(JSONMismatch) -> UInt
     if case .number(let digits) = value, let count = UInt64(digits) { return count }
     if let text = value.string, let count = UInt64(text) { return count }
     return try quantityArgument(value)
+}
+
+extension RPCContext {
+    /// How many blocks a request of `eth_feeHistory` asks for.
+    package func feeHistoryCount(_ arguments: Arguments) throws(RPCError) -> UInt64 {
+        guard tool(arguments).saturatesFeeHistoryCount else { return try arguments.read(0, blockCountArgument) }
+        return try arguments.read(0, looseWideQuantity).asUInt64 ?? .max
+    }
 }
 
 extension JSONWriter {
