@@ -6,6 +6,8 @@ package struct InheritedEnvironment: Hashable, Sendable {
     package var blobBaseFee: UInt256 = 1
     /// On Arbitrum, NUMBER is the height of its parent chain. This is added to the block's height, modulo 2⁶⁴.
     package var numberOffset: UInt64?
+    /// Whether ArbSys counts as accessed from the start of a transaction, as a precompiled contract does (EIP-2929).
+    package var warmsArbitrumSystem: Bool = false
 
     package static let featureName: String = "forkEnvironment"
 
@@ -17,11 +19,15 @@ package struct InheritedEnvironment: Hashable, Sendable {
         var parameters: FeatureParameters = .init()
         parameters["blobBaseFee"] = blobBaseFee
         parameters["numberOffset"] = numberOffset.map { UInt256($0) }
+        if warmsArbitrumSystem { parameters["warmArbSys"] = 1 }
         return FeatureEntry(name: Self.featureName, parameters: parameters.bytes)
     }
 
     /// The address of ArbSys.
     package static let arbitrumSystem: Address = .init(word0: 0, word1: 0, word2: 0x64)
+    /// What Nitro charges for `arbBlockNumber()`, and how much of that the useful opcodes below take.
+    private static let blockNumberGas: Int = 803
+    private static let blockNumberOpcodesGas: Int = 61
 
     /// What the genesis needs: on Arbitrum, an ArbSys with only `arbBlockNumber()`. It is bytecode, so that a test can
     /// replace it.
@@ -33,7 +39,9 @@ package struct InheritedEnvironment: Hashable, Sendable {
             // Compute NUMBER minus the offset, modulo 2⁶⁴.
             [0x5b, 0x67], Bytes(UInt256(numberOffset).hash.bytes.suffix(8)), [0x43, 0x03, 0x67],
             Bytes(repeating: 0xff, count: 8), [0x16],
-            // Return it.
+            // Each JUMPDEST takes one gas.
+            Bytes(repeating: 0x5b, count: Self.blockNumberGas - Self.blockNumberOpcodesGas),
+            // Return the number.
             [0x60, 0, 0x52, 0x60, 32, 0x60, 0, 0xf3],
         ]
         return [GenesisAccount(address: Self.arbitrumSystem, nonce: 1, code: Bytes(code.joined()))]
@@ -42,6 +50,7 @@ package struct InheritedEnvironment: Hashable, Sendable {
     fileprivate init?(_ entry: FeatureEntry) {
         guard let named = FeatureParameters(bytes: entry.parameters), let fee = named["blobBaseFee"] else { return nil }
         (blobBaseFee, numberOffset) = (fee, named["numberOffset"]?.asUInt64)
+        warmsArbitrumSystem = named["warmArbSys"] != nil
         guard self.entry == entry else { return nil }
     }
 }

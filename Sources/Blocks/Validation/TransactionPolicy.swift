@@ -31,6 +31,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     var allowsSendersWithCode: Bool = false
     /// Whether the copy of an OP Stack deposit runs as a deposit.
     var takesDeposits: Bool = false
+    /// Whether ArbSys is warm from the start of a transaction. Only a fork of Arbitrum has it.
+    var warmsArbitrumSystem: Bool = false
     /// The rule that a transaction of type 3 without blobs breaks. Fault files expect the same on all of our chains.
     var emptyBlobListRule: BlockRule = .blobs
 
@@ -53,6 +55,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         removesRoles = rules.hasRoleRemoval
         allowsSendersWithCode = rules.allowsSendersWithCode
         takesDeposits = rules.hasOptimismDeposits
+        warmsArbitrumSystem = rules.inheritedEnvironment?.warmsArbitrumSystem == true
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
         namesBeneficiaries = rules.parent != nil && shard == nil && rules.hasIsolatedMessages
     }

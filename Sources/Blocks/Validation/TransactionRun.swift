@@ -211,6 +211,7 @@ private struct TransactionRun {
         journal.warm(sender)
         if context.block.fork >= .shanghai { journal.warm(context.block.beneficiary) }
         if let recipient = transaction.to { journal.warm(recipient) }
+        if context.policy.warmsArbitrumSystem { journal.warm(InheritedEnvironment.arbitrumSystem) }
         // Before Amsterdam, a transfer's gas is not enough to run any code.
         if context.policy.takesKlaytn,
             transaction.gasLimit > GasSchedule.transaction || context.block.fork >= .amsterdam

@@ -58,7 +58,10 @@ extension TestnetManifest {
             pinned.keyAccounts = try await fetcher.keyAccounts(of: owners.sorted())
         }
         var manifest: TestnetManifest = self
-        manifest.continueOrigin(after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork)
+        let usual: Hardfork? = emulation.profile.ignoresGenesisHardforkOnFork ? TestnetManifest().hardfork : nil
+        manifest.continueOrigin(after: block.feeHeader, chainID: block.chainID, hardfork: block.hardfork ?? usual)
+        // The gas limit of a transaction on Arbitrum also covers its L1 fee, so the cap of EIP-7825 does not apply.
+        if block.isArbitrum { manifest.limitsTransactionGas = false }
         if let deployer, try account(deployer)?.hasCode == true { manifest.omitsCreate2Deployer = true }
         pinned.notes =
             [

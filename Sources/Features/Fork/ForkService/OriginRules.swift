@@ -11,6 +11,10 @@ extension PinnedBlock {
     /// One epoch. Slots may be empty, so the next block can be more than a slot away.
     private static let blockGapSecondsMax: UInt64 = 32 * slotSeconds
     private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
+    /// The first version of ArbOS with each of Ethereum's hardforks.
+    private static let arbitrumUpgrades: [(version: UInt64, hardfork: Hardfork)] = [
+        (1, .paris), (11, .shanghai), (20, .cancun), (40, .prague), (50, .osaka),
+    ]
     /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
     private static let optimismChains: Set<UInt64> = [
         10, 8_453, 130, 480, 7_777_777, 34_443, 57_073, 11_155_420, 84_532, 11_155_931,
@@ -26,14 +30,26 @@ extension PinnedBlock {
     }
 
     /// The latest rules that this version has for the origin's next block. Nil if the chain's schedule is not known.
-    var nextPhase: EthereumRules.Phase? { schedule?.phase(at: pin.number + 1, time: timestamp + Self.slotSeconds) }
+    var nextPhase: EthereumRules.Phase? {
+        let time: UInt64 = replayed?["timestamp"]?.word?.asUInt64 ?? timestamp + Self.slotSeconds
+        return schedule?.phase(at: pin.number + 1, time: time)
+    }
+
+    var isArbitrum: Bool { Self.arbitrumChains.contains(chainID) || fields["l1BlockNumber"] != nil }
+
+    /// Nitro stores the version of ArbOS in bytes 16 to 23 of the mix hash. Nil for any other header.
+    private var arbitrumHardfork: Hardfork? {
+        guard isArbitrum, let mix = (replayed ?? fields)["mixHash"]?.word?.hash else { return nil }
+        let version: UInt64 = mix.bytes[16..<24].reduce(0) { $0 << 8 | UInt64($1) }
+        return Self.arbitrumUpgrades.last { $0.version <= version }?.hardfork
+    }
 
     /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
     ///
     /// Amsterdam changes the gas of most transactions, so a fork of the last Osaka block does not take it.
     var hardfork: Hardfork? {
         guard !isAmsterdam else { return .amsterdam }
-        guard let fork = nextPhase?.fork else { return development.hardfork }
+        guard let fork = nextPhase?.fork else { return development.hardfork ?? arbitrumHardfork }
         return Fork.allCases.filter { $0 <= min(fork, .osaka) }.compactMap(Hardfork.init).last ?? .istanbul
     }
 
@@ -96,9 +112,9 @@ extension PinnedBlock {
                 "OP Stack: no L1 fee is charged, there are no deposit transactions, and L1Block keeps its values."
             ),
             (
-                Self.arbitrumChains.contains(chainID) || fields["l1BlockNumber"] != nil,
-                "Arbitrum: its precompiled contracts are missing. Only in anvil's place is block.number the L1 "
-                    + "height, and ArbSys.arbBlockNumber available."
+                isArbitrum,
+                "Arbitrum: no L1 fee is charged, and its precompiled contracts are missing. Only in anvil's place is "
+                    + "block.number the L1 height, and ArbSys.arbBlockNumber available."
             ),
             (
                 namesKaia || (hasAccountKeys && resemblesKaia),

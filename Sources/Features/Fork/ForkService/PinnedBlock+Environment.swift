@@ -20,7 +20,10 @@ extension PinnedBlock {
         var environment: InheritedEnvironment = .init()
         environment.blobBaseFee = nextBlobs.map { $0.schedule.baseFee(excess: $0.excess) } ?? 1
         if tool.keepsArbitrumNumbers {
-            environment.numberOffset = fields["l1BlockNumber"]?.word?.asUInt64.map { $0 &- pin.number }
+            // The L1 height rises only in some blocks, and a replayed block must see its own.
+            let height: Height = pin.number + (replayed == nil ? 0 : 1)
+            environment.numberOffset = (replayed ?? fields)["l1BlockNumber"]?.word?.asUInt64.map { $0 &- height }
+            environment.warmsArbitrumSystem = environment.numberOffset != nil
         }
         return environment
     }

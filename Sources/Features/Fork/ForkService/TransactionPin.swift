@@ -20,6 +20,8 @@ struct TransactionPin {
 
     /// The type of an OP Stack deposit.
     private static let depositType: UInt256 = 0x7e
+    /// The type of the transaction with which ArbOS begins each block. It only updates the state of ArbOS.
+    private static let arbitrumInternalType: UInt256 = 0x6a
 
     private static func cacheKey(_ hash: Hash32) -> String { "transaction \(hash.hex)" }
 
@@ -94,6 +96,10 @@ struct TransactionPin {
                 throw OriginUnavailable("transaction \(index) of the origin's block has no hash")
             }
             let (name, isDeposit): (String, Bool) = ("transaction \(original)", json["type"]?.word == Self.depositType)
+            if json["type"]?.word == Self.arbitrumInternalType, original != hash {
+                warnings.append("\(name) is not replayed, because it is internal to Arbitrum")
+                continue
+            }
             var transaction: Transaction
             do {
                 transaction =
@@ -120,7 +126,9 @@ struct TransactionPin {
             var entry: BlockPrefix.Entry = .init(transaction, original: original)
             let receipt: JSONValue? = receipts.first { $0["transactionHash"]?.word?.hash == original }
             entry.succeeded = receipt?["status"]?.word.map { !$0.isZero }
-            entry.gasUsed = receipt?["gasUsed"]?.word?.asUInt64
+            // Arbitrum also counts its L1 fee as gas.
+            let feeGas: Gas = receipt?["gasUsedForL1"]?.word?.asUInt64 ?? 0
+            entry.gasUsed = receipt?["gasUsed"]?.word?.asUInt64.map { $0 - min($0, feeGas) }
             prefix.entries.append(entry)
         }
         prefix.changes = headerChanges(for: manifest, replaying: prefix.transactions, isKaia: origin.isKaia)
@@ -142,7 +150,7 @@ struct TransactionPin {
     private func headerChanges(for manifest: TestnetManifest, replaying transactions: [Transaction], isKaia: Bool)
         -> [Override.Change]
     {
-        var gasLimit: Gas? = manifest.isChosen(\.gasLimit) ? nil : block["gasLimit"]?.word?.asUInt64
+        var gasLimit: Gas? = block["gasLimit"]?.word?.asUInt64
         if isKaia, let limit = gasLimit, transactions.count > 1 {
             // Kaia reports a block gas limit but has none, so any transaction may ask for all of it.
             let used: Gas = block["gasUsed"]?.word?.asUInt64 ?? limit
@@ -176,7 +184,7 @@ extension OriginClient {
             }
             receipts.append([
                 "transactionHash": .string(hash.hex), "status": receipt["status"] ?? .null,
-                "gasUsed": receipt["gasUsed"] ?? .null,
+                "gasUsed": receipt["gasUsed"] ?? .null, "gasUsedForL1": receipt["gasUsedForL1"] ?? .null,
             ])
         }
         return receipts

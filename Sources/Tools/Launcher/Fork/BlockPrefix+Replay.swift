@@ -40,6 +40,18 @@ extension BlockPrefix {
         }
     }
 
+    /// Later blocks would inherit the origin's coinbase and gas limit. These changes give them the fork's own.
+    private static func undoing(_ changes: [Override.Change], on genesis: Genesis) -> [Override.Change] {
+        let own: [Override.Change?] = changes.map { change in
+            switch change {
+            case .coinbase: genesis.council.members.first.map { .coinbase($0.rewardAddress) }
+            case .gasLimit: .gasLimit(genesis.gasLimit)
+            default: nil
+            }
+        }
+        return own.compactMap(\.self).filter { !changes.contains($0) }
+    }
+
     private func mine(on network: LocalNetwork) async throws {
         let (chain, genesis): (ChainClient, Genesis) = (network.chainClient(), try network.genesis())
         let pinned: Height = genesis.height
@@ -55,8 +67,8 @@ extension BlockPrefix {
                 ForkAPI.fixNextBlock(transactions.map(\.envelope)))
         }
         // A rollback of this block restores its cheat codes, so it must be the one that ends manual mining.
-        try await chain.requestOnce(
-            CheatCodeAPI.repeatCheatCodes([.miningMode(.configured), .mine(step: nil, run: 0)]))
+        let mining: [Override.Change] = [.miningMode(.configured), .mine(step: nil, run: 0)]
+        try await chain.requestOnce(CheatCodeAPI.repeatCheatCodes(mining + Self.undoing(changes, on: genesis)))
         let isSealed: Bool = try await chain.wait(atMost: Self.fetchTimeout) { () throws(ChainError) in
             try await chain.height() > pinned
         }
