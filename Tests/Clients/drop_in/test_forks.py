@@ -1,6 +1,7 @@
 """Tests what a running fork answers in anvil's place. The origin is one of our networks, behind a proxy that imitates providers."""
 
 import concurrent.futures
+import json
 import math
 import os
 import time
@@ -94,7 +95,7 @@ class Running(WithForks):
     @classmethod
     def setUpClass(cls):
         cls.proxy = provider(cls.addClassCleanup)
-        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "-f", f"{cls.proxy.url}@{PIN}")
+        _, cls.rpc, _ = start_anvil(cls.addClassCleanup, *ONE_NODE, "-f", f"{cls.proxy.url}@{PIN}", "--fork-header", "x-key: one")
 
     def tearDown(self):
         self.rpc("evm_setAutomine", True)
@@ -159,6 +160,39 @@ class Running(WithForks):
         self.assertEqual(rpc("eth_getAccount", DEV0, hex(PIN)), before)
         self.assertIn("error", rpc.answer("eth_getAccount", CONTRACT, "latest"))
         self.assert_same(rpc, ("eth_getAccountInfo", HOLDER, hex(PIN + 1)), ("eth_getAccountInfo", DEV0, "0x2"))
+
+    def test_only_an_unchanged_account_has_the_origins_proof(self):
+        rpc, expected = self.rpc, origin("eth_getProof", CONTRACT, ["0x1"], hex(PIN))
+        self.assertEqual(rpc("eth_getProof", CONTRACT, ["0x1"], "latest"), expected)
+        rpc("evm_mine")
+        store(rpc, 1, 0)
+        self.assertEqual(rpc("eth_getProof", CONTRACT, ["0x1"], hex(PIN + 1)), expected)
+        rpc("anvil_setBalance", HOLDER, "0x1")
+        rpc("anvil_setNonce", COIN, "0x9")
+        rpc("anvil_setCode", PROBE, STORE)
+        for changed in (CONTRACT, HOLDER, COIN, PROBE):
+            self.assertEqual(rpc.error_code("eth_getProof", changed, [], "latest"), -32000, changed)
+        for unchanged in (REVERTER, NEWCOMER):
+            self.assertEqual(rpc("eth_getProof", unchanged, [], "latest"), origin("eth_getProof", unchanged, [], hex(PIN)))
+
+    def test_a_sender_and_a_nonce_find_a_transaction_on_both_sides_of_the_pinned_block(self):
+        rpc, method = self.rpc, "eth_getTransactionBySenderAndNonce"
+        self.assert_same(rpc, *[(method, DEV0, hex(nonce)) for nonce in (0, 5, PIN - 1)])
+        self.assertIsNone(rpc(method, DEV0, hex(PIN)))
+        sent = store(rpc, 1, 5)["transactionHash"]
+        self.assertEqual(rpc(method, DEV0, hex(PIN))["hash"], sent)
+
+    def test_a_fee_history_takes_any_count(self):
+        self.rpc("evm_mine")
+        for newest in ("0x3", "latest"):
+            self.assertEqual(self.rpc("eth_feeHistory", hex(2**200), newest, []), self.rpc("eth_feeHistory", "0x20", newest, []))
+
+    def test_headers_go_only_to_the_server_that_they_were_given_for(self):
+        other = provider(self.addCleanup)
+        self.rpc("anvil_setRpcUrl", other.url)
+        self.proxy.keys.clear()
+        self.rpc("anvil_setRpcUrl", self.proxy.url)
+        self.assertEqual((other.keys, self.proxy.keys), ({None}, {"one"}))
 
     def test_state_is_listed_completely_or_not_at_all(self):
         rpc = self.rpc
@@ -341,6 +375,16 @@ class Providers(WithForks):
         # A development node with that chain's id keeps its own hardfork.
         self.assertEqual(self.fork(header=later, eth_chainId=hex(chain))("anvil_nodeInfo")["hardFork"], "Osaka")
 
+    def test_arbitrum_has_the_hardfork_of_its_arbos_version(self):
+        for version, hardfork in (32, "Cancun"), (40, "Prague"), (51, "Osaka"):
+            rpc = self.fork(methods=BASIC, eth_chainId=hex(42161), header={"mixHash": word(5 << 128 | version << 64)})
+            self.assertEqual(rpc("anvil_nodeInfo")["hardFork"], hardfork)
+
+    def test_a_genesis_file_does_not_name_the_origins_hardfork(self):
+        genesis = temporary_folder(self.addCleanup) / "genesis.json"
+        genesis.write_text(json.dumps({"config": {"chainId": 77, "londonBlock": 0}, "alloc": {}}))
+        self.assertEqual(self.fork("--init", genesis, methods=BASIC)("anvil_nodeInfo")["hardFork"], "Osaka")
+
     def test_zksync_is_refused_whatever_the_forks_own_id(self):
         for chain in (300, 324):
             done = run("anvil", *ONE_NODE, "--chain-id", 5, "-f", provider(self.addCleanup, eth_chainId=hex(chain)).url, check=False)
@@ -406,6 +450,8 @@ class Environment(WithForks):
         for node in rpc("testnet_network")["nodes"]:
             self.assertEqual(mined(Client(node["url"]), sent)["logs"][0]["data"], block(rpc, PIN + 1)["hash"])
         self.assertEqual(rpc.error_code("eth_call", ARB_SYS | {"data": "0x12345678"}), 3)
+        # Returns the gas between two GAS opcodes. The call takes 100 and Nitro's 803, and the other opcodes 19.
+        self.assertEqual(rpc("eth_call", {"data": "0x63a3b1b31d5f525a5f5f6004601c60645afa505a90035f5260205ff3"}), word(100 + 803 + 19))
         dump = rpc("anvil_dumpState")
         rpc("evm_revert", snapshot)
         expect("latest", 0)
@@ -498,9 +544,50 @@ class AtTransaction(WithForks):
         self.assertEqual((mined(rpc, sent)["status"], rpc("eth_getBalance", STRANGER)), ("0x1", "0x0"))
 
     def test_an_earlier_transaction_of_an_unknown_type_is_refused(self):
-        url = provider(self.addCleanup, edit=lambda transactions: transactions[0].update(type="0x6a")).url
-        done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", self.sent[1], check=False)
-        self.assertEqual((done.returncode, f"cannot replay transaction {self.sent[0]}" in done.stderr), (1, True), done.stderr)
+        # Arbitrum's internal type is skipped unless it is the requested transaction.
+        for kind, target in ("0x69", self.sent[1]), ("0x6a", self.sent[0]):
+            url = provider(self.addCleanup, edit=lambda transactions, kind=kind: transactions[0].update(type=kind)).url
+            done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", target, check=False)
+            self.assertEqual((done.returncode, f"cannot replay transaction {self.sent[0]}" in done.stderr), (1, True), done.stderr)
+
+    def test_a_block_of_arbitrum_is_replayed_without_its_internal_transaction(self):
+        def answer(method, *parameters):
+            found = origin.answer(method, *parameters)
+            result = found.get("result")
+            if method == "eth_getTransactionReceipt":
+                result |= {"gasUsed": hex(int(result["gasUsed"], 16) + 900), "gasUsedForL1": hex(900)}
+            if method.startswith("eth_getBlockBy") and result:
+                result["l1BlockNumber"] = "0x9" if result["number"] == hex(PIN + 1) else "0x5"
+                if parameters[1]:
+                    result["transactions"][0]["type"] = "0x6a"
+            return found
+
+        proxy = Proxy(types.SimpleNamespace(answer=answer))
+        self.addCleanup(proxy.close)
+        rpc = self.start("-f", proxy.url, "--fork-transaction-hash", self.sent[1], "--enable-tx-gas-limit")
+        self.assertEqual((block(rpc)["transactions"], rpc.head("l1BlockNumber")), ([self.sent[1]], 9))
+        self.assertEqual([rpc("eth_call", call, "latest") for call in ({"to": PROBE}, ARB_SYS)], [word(9), word(PIN + 1)])
+        self.assertEqual(mined(rpc, rpc.pay(gas=hex(20_000_000)))["status"], "0x1")
+
+    def test_only_the_replayed_block_has_the_origins_coinbase_and_gas_limit(self):
+        url = provider(self.addCleanup, header={"miner": HOLDER}).url
+        rpc = self.start("-f", url, "--fork-transaction-hash", self.sent[1], "--gas-limit", 20_000)
+        self.assertEqual((block(rpc)["miner"], rpc.head("gasLimit")), (HOLDER, origin.head("gasLimit")))
+        rpc("evm_mine")
+        self.assertEqual((block(rpc)["miner"], rpc.head("gasLimit")), (block(origin)["miner"], 20_000))
+
+    def test_the_replayed_blocks_time_decides_on_the_hardfork(self):
+        # Mainnet activated Prague at this time. The pinned block is many slots earlier.
+        def answer(method, *parameters):
+            found = origin.answer(method, *parameters) if method in BASIC else {"error": {"code": -32601, "message": "method not found"}}
+            if method.startswith("eth_getBlockBy") and found.get("result", {})["number"] == hex(PIN + 1):
+                found["result"]["timestamp"] = hex(1_746_612_311)
+            return {"result": "0x1"} if method == "eth_chainId" else found
+
+        proxy = Proxy(types.SimpleNamespace(answer=answer))
+        self.addCleanup(proxy.close)
+        rpc = self.start("-f", proxy.url, "--fork-transaction-hash", self.sent[0], "--no-storage-caching")
+        self.assertEqual(rpc("anvil_nodeInfo")["hardFork"], "Prague")
 
     def test_another_status_than_the_origins_fails_and_leaves_no_network(self):
         # Without its code, the third transaction succeeds.
@@ -533,6 +620,7 @@ class AtTransaction(WithForks):
 
     def test_a_start_that_cannot_reach_the_transaction_fails(self):
         gap = provider(self.addCleanup, edit=lambda transactions: transactions.pop(0)).url
-        for url, target, *options in [(origin.url, word(1)), (gap, self.sent[2]), (origin.url, self.sent[0], "--gas-limit", 20_000)]:
-            done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", target, *options, check=False)
+        small = provider(self.addCleanup, header={"gasLimit": hex(20_000)}).url
+        for url, target in [(origin.url, word(1)), (gap, self.sent[2]), (small, self.sent[0])]:
+            done = run("anvil", *ONE_NODE, "-f", url, "--fork-transaction-hash", target, check=False)
             self.assertEqual((done.returncode, target in done.stderr), (1, True), done.stderr)

@@ -54,6 +54,9 @@ class Start(unittest.TestCase):
             "currentBlockNumber": "0x0", "currentBlockTimestamp": rpc.head("timestamp"), "currentBlockHash": block(rpc, 0)["hash"],
             "hardFork": "Osaka", "transactionOrder": "fees", "network": "ethereum",
             "environment": {"baseFee": hex(GWEI), "chainId": 31337, "gasLimit": hex(30_000_000), "gasPrice": hex(2 * GWEI)},
+            "blobParams": {
+                "targetBlobCount": 6, "maxBlobCount": 9, "updateFraction": hex(5_007_716), "minBlobFee": "0x1", "maxBlobsPerTx": 6,
+                "blobBaseCost": 8192},
             "forkConfig": {"forkUrl": None, "forkBlockNumber": None, "forkRetryBackoff": None}})
         for _ in range(2):
             snapshot = rpc("evm_snapshot")

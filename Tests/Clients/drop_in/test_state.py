@@ -277,10 +277,16 @@ class Forks(WithFile, WithOrigin):
         rpc("evm_setNextBlockTimestamp", rpc.head("timestamp") + YEAR)
         # Stores NUMBER in slot 0.
         rpc("anvil_setCode", CONTRACT, "0x435f55")
-        send(rpc, **{"from": DEV1, "to": STRANGER, "value": "0x7"})
+        receipt = send(rpc, **{"from": DEV1, "to": STRANGER, "value": "0x7"})
         state = self.stop()
-        refused = run("anvil", *ONE_NODE, "--state", self.file, "--fork-url", f"{self.proxy.url}@4", check=False)
-        self.assertIn("its block 4 does not descend from block 4 of the fork's origin", refused.stderr)
+        # The origin's block 4 replaces the file's, at the start and in a later load.
+        rpc = self.start("--fork-url", f"{self.proxy.url}@4")
+        for _ in range(2):
+            self.assertEqual((rpc("eth_getBalance", STRANGER), block(rpc, 4)["hash"]), ("0x7", block(self.origin, 4)["hash"]))
+            self.assertIsNone(rpc("eth_getTransactionByHash", receipt["transactionHash"]))
+            self.assertIsNone(rpc("eth_getBlockByHash", receipt["blockHash"], False))
+            rpc("anvil_loadState", encoded(state))
+        self.stop()
         del state["blocks"], state["transactions"]
         for height in (4, 5):
             self.file.write_text(json.dumps(state))
