@@ -224,6 +224,11 @@ class GasLimits(unittest.TestCase):
         [simulated] = rpc("eth_simulateV1", {"blockStateCalls": [{"calls": [LARGEST | {"gas": hex(110_000_000)}]}]})
         self.assertEqual(simulated["calls"][0]["status"], "0x1")
 
+    def test_an_estimate_follows_a_vote_before_the_next_block(self):
+        network, rpc = self.start()
+        network.run("vote", "block.gaslimit", 120_000_000)
+        self.assertGreaterEqual(int(rpc("eth_estimateGas", LARGEST), 16), 100_504_388)
+
     def test_a_configured_cap_stays(self):
         _, rpc = self.start(gasLimit=120_000_000, limits={"callGasMax": 70_000_000})
         self.assertIn("70000000", refusal(rpc, "eth_estimateGas", LARGEST))

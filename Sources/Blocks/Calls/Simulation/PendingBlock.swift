@@ -82,6 +82,10 @@ public struct PendingBlockDraft: ~Copyable {
     ) {
         self.profile = profile
         var header = profile.pendingHeader(after: parent, beneficiary: beneficiary, timestamp: timestamp)
+        // From Amsterdam on, one transaction may need all the gas that a vote has just allowed.
+        if case .own(let spec) = profile.rules, spec.rules.hardfork >= .amsterdam {
+            header.gasLimit = spec.gasLimit(after: header.gasLimit)
+        }
         header.gasLimit = overridden.gasLimit ?? header.gasLimit
         header.baseFeePerGas = overridden.baseFee ?? header.baseFeePerGas
         header.prevRandao = overridden.prevRandao ?? header.prevRandao
