@@ -227,6 +227,7 @@ class GasLimits(unittest.TestCase):
     def test_an_estimate_follows_a_vote_before_the_next_block(self):
         network, rpc = self.start()
         network.run("vote", "block.gaslimit", 120_000_000)
+        self.assertEqual(block(rpc, "pending")["gasLimit"], hex(120_000_000))
         self.assertGreaterEqual(int(rpc("eth_estimateGas", LARGEST), 16), 100_504_388)
 
     def test_a_configured_cap_stays(self):

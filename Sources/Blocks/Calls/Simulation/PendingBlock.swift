@@ -82,10 +82,6 @@ public struct PendingBlockDraft: ~Copyable {
     ) {
         self.profile = profile
         var header = profile.pendingHeader(after: parent, beneficiary: beneficiary, timestamp: timestamp)
-        // From Amsterdam on, one transaction may need all the gas that a vote has just allowed.
-        if case .own(let spec) = profile.rules, spec.rules.hardfork >= .amsterdam {
-            header.gasLimit = spec.gasLimit(after: header.gasLimit)
-        }
         header.gasLimit = overridden.gasLimit ?? header.gasLimit
         header.baseFeePerGas = overridden.baseFee ?? header.baseFeePerGas
         header.prevRandao = overridden.prevRandao ?? header.prevRandao
@@ -160,6 +156,7 @@ extension ChainProfile {
         header.number += 1
         header.beneficiary = beneficiary
         header.timestamp = max(timestamp, parent.header.timestamp)
+        header.gasLimit = gasLimit(after: parent.header)
         header.baseFeePerGas = baseFee(after: parent.header)
         header.prevRandao = prevRandao(parentHash: parent.hash, number: header.number)
         header.extraData = Bytes(repeating: 0, count: 32)

@@ -95,6 +95,13 @@ public struct ChainProfile: Sendable {
         return fork(of: header) < .amsterdam ? nil : parent.slotNumber.map { $0 &+ 1 } ?? 0
     }
 
+    /// The gas limit of the block after `parent`, which a vote of the council may have changed.
+    public func gasLimit(after parent: EthereumHeader) -> Gas {
+        guard case .own(let chain) = rules else { return parent.gasLimit }
+        // The last block of a state file may have another gas limit than the genesis.
+        return chain.gasLimit(after: parent.number == chain.genesis.height ? chain.genesis.gasLimit : parent.gasLimit)
+    }
+
     /// The base fee of the block after `parent`, in the smallest unit per gas (EIP-1559).
     public func baseFee(after parent: EthereumHeader) -> UInt256 {
         switch rules {

@@ -26,7 +26,7 @@ extension RPCContext {
         else { return nil }
         let rules: ChainProfile = try profile(above: parent.number)
         let settings: OverriddenSettings = try overridden(above: parent.number)
-        guard min(settings.gasLimit ?? parent.gasLimit, limits.callGasMax) >= gas else { return nil }
+        guard min(settings.gasLimit ?? rules.gasLimit(after: parent), limits.callGasMax) >= gas else { return nil }
         let block: BlockOverrides = .init(
             number: parent.number + 1, baseFeePerGas: settings.baseFee ?? rules.baseFee(after: parent))
         do throws(CallError) {

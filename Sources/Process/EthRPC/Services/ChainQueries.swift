@@ -77,9 +77,7 @@ extension ChainQueries {
     /// The gas limit of the block after `parent`, which a cheat code or a vote may have changed.
     package func nextGasLimit(after parent: EthereumHeader) throws(RPCError) -> Gas {
         if let gas = try overridden(above: parent.number).gasLimit { return gas }
-        guard case .own(let spec) = try profile(above: parent.number).rules else { return parent.gasLimit }
-        // The last block of a state file may have another gas limit than the genesis.
-        return spec.gasLimit(after: parent.number == spec.genesis.height ? spec.genesis.gasLimit : parent.gasLimit)
+        return try profile(above: parent.number).gasLimit(after: parent)
     }
 
     /// What overrides set in the block above `height`.
