@@ -81,7 +81,7 @@ class Requests(unittest.TestCase):
 
     def test_parameters_have_anvils_forms(self):
         slots = {CONTRACT: [word(0)]}
-        self.assertIn("expected tuple variant", self.refusal("eth_getStorageValues", slots)["message"])
+        self.assertEqual(self.rpc("eth_getStorageValues", slots), slots)
         self.assertEqual(self.rpc("eth_getStorageValues", slots, None), slots)
         sent = mined(self.rpc, self.rpc.pay())["transactionHash"]
         self.assertEqual(self.refusal("trace_get", sent, [0])["code"], -32602)

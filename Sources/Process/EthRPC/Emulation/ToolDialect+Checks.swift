@@ -17,10 +17,6 @@ extension ToolDialect {
                 for bundle in argument.array ?? [] {
                     for call in bundle["transactions"]?.array ?? [] { try refuseConflicts(in: call) }
                 }
-            case .storageRequests where tool.tool == .anvil && arguments.count < parameters.count:
-                // Clients recognize the error by the words of anvil's decoder.
-                throw .invalidParameters(
-                    "the block is missing: expected tuple variant with \(parameters.count) elements")
             default: break
             }
         }
