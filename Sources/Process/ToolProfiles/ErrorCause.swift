@@ -11,9 +11,11 @@ public enum ErrorCause: Error, Equatable, Sendable {
     case tipAboveFeeCap(tip: UInt256, feeCap: UInt256)
     case replacementUnderpriced
     case alreadyKnown
-    case wrongChain(expected: UInt64)
+    case wrongChain(expected: UInt64, isLegacy: Bool = false)
     case initCodeTooLarge
     case intrinsicGas(required: Gas, limit: Gas)
+    /// The gas limit is below the cost of the calldata (EIP-7623).
+    case floorGas(required: Gas, limit: Gas)
     case aboveBlockGasLimit(limit: Gas)
     case aboveTransactionGasLimit(limit: Gas, found: Gas)
     case emptyTransaction

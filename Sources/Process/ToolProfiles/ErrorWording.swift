@@ -26,6 +26,7 @@ extension ErrorWording {
         case .tipAboveFeeCap: (-32003, "max priority fee per gas higher than max fee per gas")
         case .replacementUnderpriced: (-32003, "replacement transaction underpriced")
         case .alreadyKnown: (-32003, "transaction already imported")
+        case .wrongChain(_, true): (-32003, "Incompatible EIP-155 transaction, signed for another chain")
         case .wrongChain, .requestForOtherChain: (-32003, "invalid chain id for signer")
         case .initCodeTooLarge: (-32003, "max initcode size exceeded")
         case .aboveTransactionGasLimit(osakaGasMax, _):
@@ -44,6 +45,8 @@ extension ErrorWording {
         case .timestampTooEarly(_, let found):
             (-32602, "Timestamp error: \(found) is lower than previous block's timestamp")
         case .nonceTooHigh, .intrinsicGas: nil
+        case .floorGas(let required, let limit):
+            (-32000, "intrinsic gas too low: gas \(limit), minimum needed \(required)")
         case .emptyTransaction: (-32602, "Empty transaction data")
         case .undecodableTransaction: (-32602, "Failed to decode transaction")
         case .typeTooNew(let eip, let hardfork):
@@ -98,7 +101,7 @@ extension ErrorWording {
             (-32602, "maxPriorityFeePerGas (\(tip)) is bigger than maxFeePerGas (\(feeCap))")
         case .replacementUnderpriced: (-32000, "Replacement transaction underpriced.")
         case .alreadyKnown: (-32000, "Known transaction")
-        case .wrongChain(let expected):
+        case .wrongChain(let expected, _):
             (-32602, "Trying to send a raw transaction with an invalid chainId. The expected chainId is \(expected)")
         case .intrinsicGas(let required, let limit):
             (-32000, "Transaction requires at least \(required) gas but got \(limit)")

@@ -16,8 +16,12 @@ extension ToolProfile {
     public var signsAsRequested: Bool { tool == .anvil }
     /// Whether `eth_estimateGas` returns the least sufficient gas limit, without geth's tolerance.
     public var estimatesExactly: Bool { tool == .anvil }
-    /// Whether a call or an estimate that names only a tip gets the fee cap of a sent transaction.
-    public var derivesFeeCaps: Bool { tool == .hardhat }
+    /// A call that names only a tip gets a fee cap of that tip plus this many base fees. Nil if it is refused.
+    public var baseFeesInCallFeeCap: UInt64? { tool == .anvil ? 1 : tool == .hardhat ? 2 : nil }
+    /// Whether a call with `maxFeePerBlobGas` and no blobs is invalid, as execution-apis specifies.
+    public var refusesBlobFeeWithoutBlobs: Bool { tool == nil || tool == .anvil }
+    /// Whether the default gas of a transaction also suffices if it runs before other senders' pending ones.
+    public var estimatesAheadOfOthers: Bool { tool == .anvil }
     /// Whether a call with a price and no gas limit gets only the gas that its sender can pay for.
     public var limitsCallsToBalance: Bool { tool == .anvil }
     /// Whether, from Amsterdam on, a call has only the execution gas of a transaction (EIP-8037).

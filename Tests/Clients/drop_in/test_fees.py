@@ -77,6 +77,51 @@ class Estimates(SharedNetwork):
             self.assertEqual(result["accessList"], [{"address": address, "storageKeys": [word(slot) for slot in slots]}])
             self.assertEqual((result.get("error"), int(result["gasUsed"], 16) > 21_000), (error, True))
 
+    def test_an_access_list_keeps_the_slots_of_every_run(self):
+        # Reads slot 1 with more than 77,000 gas left, and otherwise slot 0. The list itself costs enough to change that.
+        listing = self.rpc("eth_createAccessList", CALL | {"gas": 100_000}, None, {CONTRACT: {"code": "0x62012cc85a1154"}})
+        self.assertEqual(listing["accessList"], [{"address": CONTRACT, "storageKeys": [word(0), word(1)]}])
+
+    def test_the_default_gas_suffices_ahead_of_other_senders(self):
+        rpc = self.rpc
+        rpc("anvil_setCode", CONTRACT, REGISTER)
+        rpc("evm_setAutomine", False)
+        # Only the first of them to run pays for a new slot.
+        sent = [
+            rpc("eth_sendTransaction", CALL | {"from": sender, "data": word(price), "gasPrice": price * GWEI})
+            for sender, price in [(DEV1, 2), (DEV0, 3)]]
+        self.assertEqual(self.mine(), sent[::-1])
+        self.assertEqual([mined(rpc, each)["status"] for each in sent], ["0x1"] * 2)
+
+    def test_an_estimate_sets_the_blob_fee_aside(self):
+        call = {"from": STRANGER, "to": CONTRACT, "maxFeePerGas": 2 * GWEI, "maxFeePerBlobGas": GWEI, "blobVersionedHashes": [word(1 << 248)]}
+        state = {CONTRACT: {"code": "0x5b"}, STRANGER: {"balance": (2**17 + 60_000) * GWEI}}
+        self.assertEqual(self.estimate(call, "latest", state), 21_001)
+        self.assertEqual(refusal(self.rpc, "eth_estimateGas", call | {"maxFeePerBlobGas": 2 * GWEI}, "latest", state), NO_FUNDS)
+
+    def test_a_blob_fee_cap_needs_blobs(self):
+        for method in ("eth_call", "eth_estimateGas", "eth_createAccessList"):
+            self.assertEqual([self.rpc.error_code(method, PAYMENT | {"maxFeePerBlobGas": cap}) for cap in (1, None)], [-32602, None])
+
+    def test_too_little_gas_for_the_calldata_and_a_foreign_chain_have_the_errors_that_clients_know(self):
+        cheap = PAYMENT | {"data": "0x" + "01" * 100, "gas": 24_999}
+        for method in ("eth_call", "eth_sendTransaction"):
+            self.assertRegex(refusal(self.rpc, method, cheap), "^intrinsic gas too low")
+        legacy = KEYS[0].sign_transaction({"chainId": 5, "nonce": 0, "gas": 100_000, "gasPrice": GWEI}).raw_transaction.to_0x_hex()
+        for raw, message in [(legacy, "EIP-155"), (signed(KEYS[0], chainId=5), "invalid chain id")]:
+            self.assertIn(message, refusal(self.rpc, "eth_sendRawTransaction", raw))
+
+    def test_bundles_can_start_inside_a_block(self):
+        rpc, bundles = self.rpc, [{"transactions": [CALL]}]
+        rpc("anvil_setCode", CONTRACT, REGISTER)
+        rpc("evm_setAutomine", False)
+        for value in (5, 6):
+            rpc("eth_sendTransaction", CALL | {"data": word(value)})
+        self.mine()
+        found = [rpc("eth_callMany", bundles, {"transactionIndex": index}) for index in (0, 1, 2, 9, -1)]
+        self.assertEqual(found, [[[{"value": word(value)}]] for value in (0, 5, 6, 6, 6)])
+        self.assertEqual(rpc.error_code("eth_callMany", bundles, {"blockNumber": "pending", "transactionIndex": 0}), -32602)
+
     def test_the_fee_history_ends_with_the_fee_of_the_following_block(self):
         rpc = self.rpc
         for fee in (11, 22, 33):
@@ -122,6 +167,22 @@ class BaseFee(SharedNetwork):
             self.assertEqual(call_and_trace(rpc, CALL | fees), [word(result)] * 2, fees)
         traces = rpc("trace_callMany", [[call, ["trace"]] for call in (CALL, CALL | {"gasPrice": GWEI}, CALL)], "latest")
         self.assertEqual([trace["output"] for trace in traces], [word(0), word(GWEI), word(0)])
+
+    def test_a_tip_without_a_fee_cap_is_added_to_the_base_fee(self):
+        rpc, call = self.rpc, CALL | {"maxPriorityFeePerGas": 3 * GWEI}
+        rpc("anvil_setCode", CONTRACT, returning(GASPRICE))
+        [simulated] = rpc("eth_simulateV1", {"blockStateCalls": [{"calls": [call]}], "validation": True})
+        [[bundled]] = rpc("eth_callMany", [{"transactions": [call]}])
+        self.assertEqual([*call_and_trace(rpc, call), simulated["calls"][0]["returnData"], bundled["value"]], [word(4 * GWEI)] * 4)
+        self.assertEqual(rpc("eth_estimateGas", call), rpc("eth_estimateGas", CALL))
+        caps = [rpc("eth_fillTransaction", CALL | {"maxPriorityFeePerGas": tip})["tx"]["maxFeePerGas"] for tip in (1, 3 * GWEI)]
+        self.assertEqual(caps, [rpc("eth_gasPrice"), hex(4 * GWEI)])
+
+    def test_a_bundled_call_must_offer_the_base_fee_and_gets_the_gas_that_it_can_pay_for(self):
+        call, state = {"from": STRANGER, "to": CONTRACT}, {CONTRACT: {"code": returning(GAS)}, STRANGER: {"balance": 90_000 * GWEI}}
+        found = self.rpc("eth_callMany", [{"transactions": [call | {"gasPrice": GWEI}]}], None, state)
+        self.assertEqual(found, [[{"value": word(90_000 - 21_002)}]])
+        self.assertEqual(self.rpc.error_code("eth_callMany", [{"transactions": [call | {"gasPrice": GWEI - 1}]}], None, state), -32003)
 
     def test_an_access_list_always_sees_the_base_fee(self):
         self.rpc("anvil_setCode", CONTRACT, f"0x{BASEFEE}54")

@@ -154,7 +154,6 @@ class Queries(unittest.TestCase):
         found = rpc("eth_callMany", failing, {"blockNumber": "pending", "transactionIndex": -1}, echo)
         self.assertEqual(found, [[{"error": "execution failed"}, {"error": "no"}]])
         self.assertIn("empty", self.message("eth_callMany", []))
-        self.assertIn("transactionIndex", self.message("eth_callMany", bundles, {"transactionIndex": 0}))
         self.assertIn("too many calls", self.message("eth_callMany", [{}] * 5_001))
 
     def test_a_signed_bundle_reports_the_income_of_the_coinbase(self):

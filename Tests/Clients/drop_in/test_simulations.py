@@ -152,10 +152,23 @@ class OnGenesis(Simulating):
         for blobs in ({}, {"blobVersionedHashes": [word(1 << 248)], "maxFeePerBlobGas": "0x0"}):
             self.assertEqual(outputs(self.simulate(costs | {"calls": [{"to": CONTRACT} | blobs]})), [[107, 2607, 107]])
 
+    def test_calls_and_simulations_override_precompiles_alike(self):
+        move = {"movePrecompileToAddress": ELSEWHERE}
+        for state, target, output in [
+                ({IDENTITY: {"code": "0x" + returning("6002")}}, IDENTITY, 2), ({IDENTITY: {"balance": 1}}, IDENTITY, 1),
+                ({IDENTITY: move, SHA256: move}, ELSEWHERE, 1), ({SHA256: move, IDENTITY: move}, ELSEWHERE, 1)]:
+            call = {"to": target, "input": word(1)}
+            traced = self.rpc("debug_traceCall", call, "latest", {"stateOverrides": state, "tracer": "callTracer"})["output"]
+            found = [words(self.rpc("eth_call", call, "latest", state)), words(traced), *outputs(self.simulate(block(call, state=state)))]
+            self.assertEqual(found, [[output]] * 3, state)
+
+    def test_the_difficulty_cannot_be_overridden_after_the_merge(self):
+        self.assertEqual(self.refusal({}, block(difficulty=1))["code"], -32602)
+
     def test_each_bad_precompile_move_has_its_code(self):
         for moves, code in [
                 ({POOR: POOR}, -32000), ({POOR: ELSEWHERE, HELPER: ELSEWHERE}, -32000), ({SHA256: SHA256}, -38022),
-                ({SHA256: ELSEWHERE, IDENTITY: ELSEWHERE}, -38023)]:
+                ({SHA256: IDENTITY, IDENTITY: ELSEWHERE}, -32000)]:
             state = {source: {"movePrecompileToAddress": target} for source, target in moves.items()}
             self.assertEqual(self.refusal(block(state=state))["code"], code, moves)
 
@@ -216,9 +229,12 @@ class OnGenesis(Simulating):
 
     def test_nonces_come_from_the_state(self):
         call = {"from": POOR, "to": STRANGER}
-        for calls, nonces in [([call] * 2, [3, 4]), ([call] * 3, [NONCE_MAX - 1, NONCE_MAX, 0]), ([{"from": POOR}, call], [NONCE_MAX] * 2)]:
-            [result] = self.simulate(block(*calls, state={POOR: {"nonce": hex(nonces[0]), "code": "0x5b"}}, baseFeePerGas=0), validation=nonces[0] == 3)
-            self.assertEqual((column(result["transactions"], "nonce"), column(result["calls"], "status")), (nonces, [1] * len(calls)))
+        for nonces in ([3, 4], [NONCE_MAX - 2, NONCE_MAX - 1]):
+            state = {POOR: {"nonce": hex(nonces[0]), "code": "0x5b"}}
+            [result] = self.simulate(block(call, call, state=state, baseFeePerGas=0), validation=nonces[0] == 3)
+            self.assertEqual((column(result["transactions"], "nonce"), column(result["calls"], "status")), (nonces, [1, 1]))
+        for last in (call, {"from": POOR}):
+            self.assertEqual(self.refusal(block(call, call, last, state=state))["code"], -32603)
 
     def test_each_invalid_call_has_its_code(self):
         for fields, nonce, fee, code in [

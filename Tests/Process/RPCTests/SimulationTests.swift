@@ -66,17 +66,13 @@ import Trie
         }
     }
 
-    @Test func `without validation the last nonce is followed by the first`() async throws {
+    @Test func `the last nonce does not wrap, even without validation`() async throws {
         try await TestServer.run { world in
-            let funds = "{\"balance\":\"0xde0b6b3a7640000\",\"nonce\":\"0xffffffffffffffff\"}"
-            let call = "{\"from\":\"\(Self.rich)\",\"to\":\"\(World.stranger)\"}"
-            let blocks = try await Self.blocks(
-                world,
-                Self.payload(
-                    "{\"stateOverrides\":{\"\(Self.rich)\":\(funds)},\"calls\":[\(call),\(call)]}",
-                    "\"returnFullTransactions\":true"))
-            let transactions = try #require(try blocks[0].member("transactions").array)
-            #expect(transactions.map { $0["nonce"] } == [.string("0xffffffffffffffff"), .string("0x0")])
+            let state: String = "\"stateOverrides\":{\"\(Self.rich)\":{\"nonce\":\"0xfffffffffffffffe\"}}"
+            let call: String = "{\"from\":\"\(Self.rich)\",\"to\":\"\(World.stranger)\"}"
+            #expect(try await Self.blocks(world, Self.payload("{\(state),\"calls\":[\(call)]}")).count == 1)
+            let error = try await world.error("eth_simulateV1", Self.payload("{\(state),\"calls\":[\(call),\(call)]}"))
+            #expect(error.code == -32603)
         }
     }
 

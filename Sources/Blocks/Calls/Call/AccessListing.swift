@@ -4,7 +4,7 @@ import EVM
 public import Primitives
 import Validation
 
-/// Finds the access list that a call needs (EIP-2930): runs it with what it touched the last time, until it touches
+/// Finds the access list that a call needs (EIP-2930): runs it with all that it has touched so far, until it touches
 /// nothing else. What it touches can depend on the gas it is charged, and so on the list.
 public struct AccessListing {
     let run: CallRun
@@ -35,7 +35,7 @@ public struct AccessListing {
             if let obstacle = try attempt.obstacle(gas: gas) {
                 throw .obstacle(obstacle, gas: gas)
             }
-            var tracer = AccessListTracer(after: run.content.accessList, leavingOut: unlisted)
+            var tracer = AccessListTracer(after: known.entries, leavingOut: unlisted)
             let result = try attempt.run(gas: gas, tracer: &tracer)
             if tracer.touched == known {
                 return Result(

@@ -67,6 +67,22 @@ extension Transaction.Content {
     /// Whether nobody pays for gas.
     var isUnpriced: Bool { maxFeePerGas.isZero && maxPriorityFeePerGas.isZero }
 
+    /// The gas that `balance` pays for after the value and the blobs. Nil if these alone exceed it.
+    func affordableGas(balance: UInt256) -> Gas? {
+        var withoutGas: Transaction.Content = self
+        withoutGas.gasLimit = 0
+        let reserved: UInt256 = withoutGas.costMaxSaturating
+        guard reserved <= balance else { return nil }
+        return maxFeePerGas.isZero ? .max : ((balance - reserved) / maxFeePerGas).asUInt64 ?? .max
+    }
+
+    /// Lowers `gas` to what `balance` pays for.
+    func limiting(_ gas: Gas, toBalance balance: UInt256, at fork: Fork) -> Gas {
+        let affordable: Gas = affordableGas(balance: balance) ?? 0
+        // A sender who cannot pay for any transaction gets the error about funds, not one about gas.
+        return affordable < fork.transactionGasMin ? gas : min(gas, affordable)
+    }
+
     private func nonceObstacle(_ expected: UInt64) -> CallObstacle.Reason? {
         if nonce < expected { return .nonceTooLow(expected: expected, found: nonce) }
         if nonce > expected { return .nonceTooHigh(expected: expected, found: nonce) }

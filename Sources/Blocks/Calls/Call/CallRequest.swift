@@ -68,6 +68,14 @@ public struct CallRequest: Sendable {
         return offering
     }
 
+    /// If the request names a tip above zero and no fee cap, the cap becomes the tip plus `count` times `baseFee`.
+    func derivingFeeCap(from baseFee: UInt256, times count: UInt64 = 1) -> CallRequest {
+        guard maxFeePerGas == nil, let tip = maxPriorityFeePerGas, !tip.isZero else { return self }
+        let reserve = baseFee.multipliedReportingOverflow(by: UInt256(count))
+        let cap = reserve.partialValue.addingReportingOverflow(tip)
+        return offering(cap: reserve.overflow || cap.overflow ? .max : cap.partialValue, tip: tip)
+    }
+
     /// The kind of transaction that such an object becomes, where `unpriced` is that of one which names no price.
     public func kind(unpriced: Transaction.Kind) -> Transaction.Kind {
         if content.kind != .dynamicFee { return content.kind }

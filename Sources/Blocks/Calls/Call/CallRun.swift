@@ -18,7 +18,7 @@ struct CallResult {
 /// It runs as in that block, with the state that the block left, but for what the caller wants supposed instead.
 /// Where no price is named the base fee is zero for it too, so that nobody has to own anything to ask.
 public struct CallRun {
-    public let request: CallRequest
+    public private(set) var request: CallRequest
     public let state: CallState
     /// The header of the block, with what is supposed of it.
     public let header: EthereumHeader
@@ -79,6 +79,17 @@ public struct CallRun {
         (request, state, header, self.content) = (other.request, other.state, other.header, content)
         context = other.context
         executionGasMax = other.executionGasMax
+    }
+
+    /// Gives a call that names only a tip a fee cap of that tip plus this many base fees.
+    public mutating func deriveFeeCap(baseFees: UInt64) {
+        request = request.derivingFeeCap(from: header.baseFee, times: baseFees)
+        content.maxFeePerGas = request.content.maxFeePerGas
+    }
+
+    /// Lowers `gas` to what the sender can pay for.
+    public func limitedToBalance(_ gas: Gas) throws(CallError) -> Gas {
+        content.maxFeePerGas.isZero ? gas : content.limiting(gas, toBalance: try balance(), at: fork)
     }
 
     /// Adds the fee for `gas` to the sender's balance, as Kaia does for calls. Buying the gas takes it away again, so

@@ -68,7 +68,7 @@ public struct GasEstimate {
     private func ceiling() throws(CallError) -> Gas {
         let named = run.request.gas ?? 0
         let isNamed: Bool = named >= (isExact ? 1 : run.fork.transactionGasMin)
-        guard let affordable = try run.affordableGas() else { throw .valueAboveBalance }
+        guard let affordable = run.content.affordableGas(balance: try run.balance()) else { throw .valueAboveBalance }
         return min(isNamed ? named : run.header.gasLimit, gasMax, affordable)
     }
 
@@ -87,14 +87,6 @@ public struct GasEstimate {
 }
 
 extension CallRun {
-    /// The gas that the sender can pay for. Nil if the value alone exceeds the balance.
-    public func affordableGas() throws(CallError) -> Gas? {
-        let (price, value): (UInt256, UInt256) = (content.maxFeePerGas, content.value)
-        let balance: UInt256 = try balance()
-        guard value <= balance else { return nil }
-        return price.isZero ? .max : ((balance - value) / price).asUInt64 ?? .max
-    }
-
     /// Why `result`, which came of a run with `gas`, is no success; nil where it is one. Where it takes the opcode to
     /// say it, the call runs again.
     func failure(of result: CallResult, gas: Gas) throws(CallError) -> CallFailure? {

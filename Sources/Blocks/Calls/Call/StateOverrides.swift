@@ -36,14 +36,22 @@ public struct StateOverrides: Sendable {
         }
     }
 
-    /// In the order in which they stood.
+    /// Sorted by address. If several precompiles move to one address, the last of them answers there.
     let accounts: [AccountOverride]
+    private var conventions: SimulationConventions = .geth
 
     public static let none = StateOverrides([])
 
     /// - Parameter accounts: Each address once.
     public init(_ accounts: [AccountOverride]) {
-        self.accounts = accounts
+        self.accounts = accounts.sorted { $0.address < $1.address }
+    }
+
+    /// The same overrides, with that implementation's rules for precompiles.
+    public func following(_ conventions: SimulationConventions) -> StateOverrides {
+        var overrides: StateOverrides = self
+        overrides.conventions = conventions
+        return overrides
     }
 }
 
@@ -60,7 +68,8 @@ extension StateOverrides {
     /// Supposes all of it in `state`.
     ///
     /// - Parameter natives: Loses those whose code is replaced.
-    /// - Returns: Where precompiled contracts are found then. One whose account is named at all gives way to it.
+    /// - Returns: Where precompiled contracts are found then. In geth, any override of a precompile's account
+    ///   disables it. In anvil, only new code or a move does.
     func apply(
         to state: CallState, at fork: Fork, natives: inout NativeContracts
     ) throws(CallError) -> PrecompileMoves {
@@ -72,33 +81,16 @@ extension StateOverrides {
             let address = override.address
             if let destination = override.movePrecompileTo {
                 guard precompiles.contains(address) else { throw .noPrecompile(address) }
+                guard conventions == .geth || destination != address else {
+                    throw .simulation(.precompileMovedToItself(address))
+                }
                 guard !named.contains(destination) else {
                     throw .taken(destination)
                 }
                 moves.move(address, to: destination)
             }
-            if precompiles.contains(address) { moves.vacate(address) }
+            if precompiles.contains(address), conventions == .geth || override.code != nil { moves.vacate(address) }
             try override.apply(to: state, natives: &natives)
-        }
-        return moves
-    }
-
-    /// Applies the overrides as anvil does: a precompile leaves its address only if it is moved.
-    func applyKeepingPrecompiles(
-        to state: CallState, at fork: Fork, natives: inout NativeContracts
-    ) throws(CallError) -> PrecompileMoves {
-        let precompiles: Set<Address> = Set(Precompiles.addresses(of: fork))
-        var moves: PrecompileMoves = .none
-        var destinations: Set<Address> = []
-        for override in accounts {
-            try override.apply(to: state, natives: &natives)
-            guard let destination = override.movePrecompileTo else { continue }
-            guard precompiles.contains(override.address) else { throw .noPrecompile(override.address) }
-            guard destination != override.address else { throw .simulation(.precompileMovedToItself(destination)) }
-            guard destinations.insert(destination).inserted else {
-                throw .simulation(.sharedPrecompileDestination(destination))
-            }
-            moves.move(override.address, to: destination)
         }
         return moves
     }

@@ -38,7 +38,14 @@ public struct BlockSimulation {
         var gasLeft = limits.gasMax
         var natives = profile.natives
         var (parent, parentHash) = (base, baseHash)
-        for block in try request.schedule(after: base.number, base.timestamp, limits).map(request.block) {
+        let schedule: [ScheduledBlock] = try request.schedule(after: base.number, base.timestamp, limits)
+        // Arbitrum's blocks have a difficulty under every hardfork.
+        if profile.fork(of: base) >= .paris, profile.l1BlockNumber(of: base) == nil,
+            let invalid = schedule.first(where: { request.block($0).overrides.difficulty != nil })
+        {
+            throw .simulation(.difficultyAfterMerge(invalid.number))
+        }
+        for block in schedule.map(request.block) {
             var header = EthereumHeader(after: parent, block, under: profile, request.conventions)
             header.parentHash = parentHash
             complete(&header, after: parent)

@@ -30,11 +30,12 @@ public struct BundleRun {
     ///   - height: The block whose header and final state the first step sees.
     ///   - limit: The time for all steps together.
     ///   - gasMax: The gas limit of each step.
+    ///   - earlier: The state inside that block, in place of its final state.
     public init(
         at height: Height, supposing overrides: StateOverrides, on chain: any StateHistory, under profile: ChainProfile,
-        within limit: TimeLimit, gasMax: Gas
+        within limit: TimeLimit, gasMax: Gas, continuing earlier: CallState? = nil
     ) throws(CallError) {
-        state = CallState(chain, at: height, within: limit)
+        state = earlier ?? CallState(chain, at: height, within: limit)
         header = try chain.existingHeader(at: height)
         var natives: NativeContracts = profile.natives
         moves = try overrides.apply(to: state, at: profile.fork(of: header), natives: &natives)
@@ -56,14 +57,16 @@ public struct BundleRun {
 
     public func coinbaseBalance() throws(CallError) -> UInt256 { try account(header.beneficiary)?.balance ?? 0 }
 
-    /// Runs an unsigned call with its sender's current nonce. If it offers less than the base fee, that is zero.
+    /// Runs an unsigned call with its sender's current nonce. If it names no price, the base fee is zero.
     public func run(_ call: CallRequest) throws(CallError) -> BundleStep {
-        var content: Transaction.Content = try call.content(
+        var content: Transaction.Content = try call.derivingFeeCap(from: header.baseFee).content(
             on: profile.chainID, takingBlobs: profile.blobGasMax(at: header.timestamp) > 0)
-        content.nonce = try account(call.from)?.nonce ?? 0
-        content.gasLimit = min(call.gas ?? header.gasLimit, gasMax)
+        let sender: Account = try account(call.from) ?? Account()
         var context: TransactionContext = context()
-        if content.maxFeePerGas < header.baseFee { context.block.baseFeePerGas = 0 }
+        content.nonce = sender.nonce
+        let gas: Gas = call.gas ?? content.limiting(header.gasLimit, toBalance: sender.balance, at: context.block.fork)
+        content.gasLimit = min(gas, gasMax)
+        if content.isUnpriced { context.block.baseFeePerGas = 0 }
         if content.kind == .blob, content.maxFeePerBlobGas.isZero { context.block.blobBaseFee = 0 }
         (context.exemptions, context.supposedFeePayer) = ([.senderNotEOA, .senderKey, .senderShard], call.feePayer)
         context.policy.executionGasMax = nil

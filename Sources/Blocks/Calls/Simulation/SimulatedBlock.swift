@@ -62,6 +62,8 @@ extension EthereumHeader {
             timestamp: time, baseFeePerGas: nil)
         beneficiary = previous.beneficiary
         difficulty = previous.difficulty
+        // The last block of a state file or of a fork's origin may have one.
+        if case .own(let chain) = profile.rules, chain.rules.hardfork >= .paris { difficulty = 0 }
         self = request.overrides.applied(to: self)
         slotNumber = profile.slotNumber(of: self, after: previous)
         if case .own(let chain) = profile.rules, conventions == .geth, !chain.rules.hasExactHeaders { return }

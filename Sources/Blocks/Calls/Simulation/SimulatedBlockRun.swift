@@ -54,10 +54,8 @@ struct SimulatedBlockRun: ~Copyable {
     }
 
     mutating func run() throws(CallError) -> SimulatedBlock {
-        let moves: PrecompileMoves =
-            followsAnvil
-            ? try request.stateOverrides.applyKeepingPrecompiles(to: state, at: block.fork, natives: &natives)
-            : try request.stateOverrides.apply(to: state, at: block.fork, natives: &natives)
+        let overrides: StateOverrides = request.stateOverrides.following(simulation.conventions)
+        let moves: PrecompileMoves = try overrides.apply(to: state, at: block.fork, natives: &natives)
         state.blockHashOverrides = request.overrides.blockHashes
         var journal = Journal(state, fork: block.fork)
         note(try open(&journal), at: 0, in: journal)
@@ -178,6 +176,10 @@ struct SimulatedBlockRun: ~Copyable {
             return try journal.peek(sender)
         }
         let content = try content(of: call, from: account)
+        // A nonce never wraps (EIP-2681). With validation, `obstacle` reports a wrong nonce first.
+        guard simulation.isValidated || account?.nonce != .max else {
+            throw .simulation(.obstacle(CallObstacle(sender: sender, reason: .nonceMax), gas: content.gasLimit))
+        }
         var (checked, block) = (block, block)
         if followsAnvil, !simulation.isValidated {
             // Any gas price is accepted, and blobs without a price are free.
@@ -204,7 +206,6 @@ struct SimulatedBlockRun: ~Copyable {
         } catch {
             throw CallError(error)
         }
-        if followsAnvil, content.to == nil, executed.nonce == .max { try keepMaximumNonce(of: sender, on: &journal) }
         gas.add(outcome)
         note([outcome.effects], at: calls.count + 1, in: journal)
         blobGasUsed += outcome.blobGasUsed
@@ -217,18 +218,9 @@ struct SimulatedBlockRun: ~Copyable {
             failure: CallFailure(outcome.status, output: machine.output, at: tracer.point))
     }
 
-    /// In anvil, the highest nonce wraps to zero after a call, but not after a creation.
-    private func keepMaximumNonce(of sender: Address, on journal: inout Journal<CallState>) throws(CallError) {
-        try reading { () throws(CallState.Failure) in
-            var account: Account = try journal.account(sender) ?? Account()
-            account.nonce = .max
-            try journal.setAccount(sender, to: account)
-            _ = journal.closeTransaction()
-        }
-    }
-
     /// The transaction that `call` becomes: with its sender's nonce and all gas that is left, where it names none.
     private func content(of call: CallRequest, from account: Account?) throws(CallError) -> Transaction.Content {
+        let call: CallRequest = followsAnvil ? call.derivingFeeCap(from: block.baseFeePerGas) : call
         var content = try call.content(
             on: profile.chainID,
             takingBlobs: followsAnvil ? block.fork >= .cancun : profile.blobGasMax(at: header.timestamp) > 0)

@@ -77,8 +77,8 @@ public enum SimulationFault: Hashable, Sendable {
     /// The system call that collects withdrawal or consolidation requests did not succeed.
     case requestContractFailed(Address, CallFailure)
     case precompileMovedToItself(Address)
-    /// Two precompiles are moved to this address.
-    case sharedPrecompileDestination(Address)
+    /// The block with this number overrides its difficulty, which is zero from Paris on (EIP-3675).
+    case difficultyAfterMerge(Height)
     /// A call cannot begin with this gas limit.
     case obstacle(CallObstacle, gas: Gas)
 }

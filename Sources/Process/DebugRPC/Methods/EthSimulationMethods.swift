@@ -28,11 +28,6 @@ package func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension ToolProfile {
-    /// Whose eth_simulateV1 the node follows. Hardhat has none.
-    fileprivate var simulationConventions: SimulationConventions { tool == .anvil ? .anvil : .geth }
-}
-
 extension RPCContext {
     fileprivate func fillWithSender(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
         var argument: CallArgument = try transactionArgument(arguments)

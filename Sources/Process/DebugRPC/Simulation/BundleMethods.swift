@@ -2,6 +2,7 @@ import Calls
 import Chain
 import Crypto
 import EthRPC
+import EthereumChain
 import JSON
 import NodeAPI
 import Primitives
@@ -48,7 +49,10 @@ private struct SignedBundle {
     init(_ value: JSONValue) throws(JSONMismatch) {
         let object: JSONReader = try .init(value)
         envelopes = try object.items("txs", dataArgument) ?? []
-        state = try stateBlock("stateBlockNumber", in: value)
+        guard try transactionIndex(in: value) == nil else {
+            throw object.mismatch("transactionIndex", expected: "-1, because a bundle starts at the end of a block")
+        }
+        state = try object.optional("stateBlockNumber", with: looseBlockArgument) ?? .latest
         overrides = BlockOverrides(
             number: try object.optional("blockNumber", with: looseQuantity),
             difficulty: try object.optional("difficulty", with: looseWideQuantity),
@@ -59,13 +63,28 @@ private struct SignedBundle {
     }
 }
 
-/// The block in the field `key`, whose final state a bundle starts from.
-private func stateBlock(_ key: String, in value: JSONValue) throws(JSONMismatch) -> BlockReference {
-    let object: JSONReader = try .init(value)
-    guard !object.has("transactionIndex") || value["transactionIndex"] == .number("-1") else {
-        throw object.mismatch("transactionIndex", expected: "-1, because a bundle starts at the end of a block")
+/// Where the calls of eth_callMany start.
+private struct BundleStart {
+    var block: BlockReference = .latest
+    /// How many of the block's transactions run first. Nil for the state after the block.
+    var index: UInt64?
+}
+
+extension BundleStart {
+    init(_ value: JSONValue) throws(JSONMismatch) {
+        let object: JSONReader = try .init(value)
+        block = try object.optional("blockNumber", with: looseBlockArgument) ?? .latest
+        index = try transactionIndex(in: value)
+        guard index == nil || block != .pending else {
+            throw object.mismatch("transactionIndex", expected: "-1 for the pending block")
+        }
     }
-    return try object.optional(key, with: looseBlockArgument) ?? .latest
+}
+
+/// Nil if the field is missing or -1, which both mean the end of the block.
+private func transactionIndex(in value: JSONValue) throws(JSONMismatch) -> UInt64? {
+    guard value["transactionIndex"] != .number("-1") else { return nil }
+    return try JSONReader(value).optional("transactionIndex", with: looseQuantity)
 }
 
 /// What the coinbase gets from one transaction, or from a whole bundle.
@@ -95,19 +114,18 @@ extension RPCContext {
             return try items.map(CallBundle.init)
         }
         guard !bundles.isEmpty else { throw .invalidParameters("bundles are empty.") }
-        let reference: BlockReference =
-            try arguments.readOptional(1) { value throws(JSONMismatch) in try stateBlock("blockNumber", in: value) }
-            ?? .latest
+        let start: BundleStart = try arguments.readOptional(1, BundleStart.init) ?? BundleStart()
         let overrides: StateOverrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
-        if let base = try EarlierBlock(reference, in: self) {
+        if let base = try EarlierBlock(start.block, in: self, includingLast: start.index != nil) {
             let state: JSONValue = try arguments.required(1).setting(["blockNumber": base.selector])
             return writer.value(
                 try base.result(
                     of: EthMethod.eth_callMany.rawValue, [arguments.required(0), state] + arguments.values.dropFirst(2))
             )
         }
-        let view: RPCContext = try await at(reference)
-        var run: BundleRun = try view.bundleRun(at: view.stateHeight(reference), supposing: overrides)
+        let view: RPCContext = try await at(start.block)
+        var run: BundleRun = try view.bundleRun(
+            at: view.stateHeight(start.block), before: start.index, supposing: overrides)
         writer.beginArray()
         for bundle in bundles {
             run.apply(try bundle.overrides.checkedForCall())
@@ -174,13 +192,24 @@ extension RPCContext {
         throw CallError.simulation(.tooManyCalls(limit: limits.simulatedCallsMax, found: count)).inRPCTerms(limits)
     }
 
-    private func bundleRun(at height: Height, supposing overrides: StateOverrides) throws(RPCError) -> BundleRun {
-        let profile: ChainProfile = try profile(above: height)
+    /// The state before the transaction at `index` of a block. Nil if the block has no such transaction.
+    private func state(at height: Height, before index: UInt64) throws(RPCError) -> CallState? {
+        guard let block = try blocks.block(at: height), index < block.block.transactions.count else { return nil }
+        var replay: BlockReplay = try replay(block)
+        try answering(limits) { () throws(CallError) in _ = try replay.run(first: Int(index)) }
+        return replay.stage.commit()
+    }
+
+    private func bundleRun(at height: Height, before index: UInt64? = nil, supposing overrides: StateOverrides)
+        throws(RPCError) -> BundleRun
+    {
+        let inside: CallState? = if let index { try state(at: height, before: index) } else { nil }
+        let profile: ChainProfile = try index == nil ? profile(above: height) : profile(at: height)
         let gasMax: Gas = try gasCap(above: height)
         return try answering(limits) { () throws(CallError) in
             try BundleRun(
                 at: height, supposing: overrides, on: chain, under: profile, within: .after(limits.callTimeout),
-                gasMax: gasMax)
+                gasMax: gasMax, continuing: inside)
         }
     }
 

@@ -21,12 +21,13 @@ extension RPCContext {
         supposing overrides: StateOverrides = .none, block: BlockOverrides = .none
     ) throws(RPCError) -> TracedMessage {
         let profile: ChainProfile = try profile(at: height)
-        var run: CallRun = try answering(limits) { () throws(CallError) in
+        let overrides: StateOverrides = overrides.following(tool.simulationConventions)
+        let run: CallRun = try answering(limits) { () throws(CallError) in
             try CallRun(
                 request, at: height, supposing: overrides, block: block, on: chain, under: profile,
-                within: .after(limits.callTimeout), continuing: state)
+                within: .after(limits.callTimeout), continuing: state
+            ).following(tool)
         }
-        if tool.capsCallExecution { run = run.asTransaction }
         let gas: Gas = try gas(of: run, as: tool)
         let obstacle: CallObstacle? = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }
         if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)", cause: obstacle.reason.cause) }

@@ -40,6 +40,10 @@ extension RPCContext {
             // Amsterdam's intrinsic gas depends on the sender.
             if parent.slotNumber != nil { try profile.check(transaction, from: sent.sender, after: parent) }
         } catch {
+            // Only a legacy transaction is an RLP list (EIP-2718).
+            if case .wrongChain(let expected, _) = error, envelope.first ?? 0 >= 0xc0 {
+                throw .server(error.gethMessage, cause: .wrongChain(expected: expected, isLegacy: true))
+            }
             throw error.inRPCTerms(executionGasMax: profile.policy(of: parent).executionGasMax)
         }
         // The proofs come last, because they cost the most.

@@ -21,7 +21,7 @@ extension StateOverrides {
                 throw JSONMismatch("\(address): \(error.description)")
             }
         }
-        self.init(accounts.reversed())
+        self.init(accounts)
     }
 }
 

@@ -15,7 +15,6 @@ private enum SimulationCode: Int {
     case blockNumber = -38020
     case blockTimestamp = -38021
     case precompileMovedToItself = -38022
-    case sharedPrecompileDestination = -38023
     case initCode = -38025
     case clientLimit = -38026
     /// An error of the machine, in the result of a call.
@@ -59,8 +58,8 @@ extension RPCError {
             .simulation(.unnamed, "the call of the request contract \(address) failed: \(failure.inRPCTerms.message)")
         case .precompileMovedToItself(let address):
             .simulation(.precompileMovedToItself, "precompile \(address) cannot be moved to its own address")
-        case .sharedPrecompileDestination(let address):
-            .simulation(.sharedPrecompileDestination, "more than one precompile is moved to \(address)")
+        case .difficultyAfterMerge(let number):
+            .invalidParameters("block \(number): the difficulty cannot be overridden after the merge")
         case .obstacle(let obstacle, let gas): .simulation(SimulationCode(obstacle.reason), obstacle.told(gas: gas))
         }
     }

@@ -62,14 +62,17 @@ extension RPCContext {
     {
         guard tool.defaultGas != .blockLimit else { return try blockGas(after: header) }
         if let gas = try await transferGas(of: request) { return gas }
-        let pending: RPCContext = try await at(.pending)
-        var run: CallRun = try pending.run(request, at: pending.chain.headHeight)
-        if tool.signsAsRequested,
-            request.content.maxFeePerGas < max(request.content.maxPriorityFeePerGas, run.header.baseFee)
+        let estimate: Result<Gas, CallError> = try await at(.pending).estimateToSend(request, as: tool)
+        // The pool may order it before the transactions of other senders. A plain transfer costs the same there.
+        if tool.estimatesAheadOfOthers, tool.defaultGas != .estimate, pending.hadCandidates,
+            estimate != .success(GasSchedule.transaction) || profile.fork(of: header) >= .amsterdam,
+            let ahead = try await pending.view(over: self, ofSender: request.from, below: request.nonce ?? .max),
+            case .success(let gas) = try ahead.estimateToSend(request, as: tool)
         {
-            run = try pending.run(request.offering(cap: 0, tip: 0), at: pending.chain.headHeight)
+            if case .success(let behind) = estimate { return max(gas, behind) }
+            return gas
         }
-        do throws(CallError) { return try pending.gasEstimate(run).find() } catch {
+        do throws(CallError) { return try estimate.get() } catch {
             switch error {
             case .valueAboveBalance
             where tool.defaultGas == .estimateOrBlockLimit && request.content.to != nil && request.content.data.isEmpty
@@ -83,6 +86,18 @@ extension RPCContext {
             }
             throw error.inRPCTerms(limits)
         }
+    }
+
+    /// The estimate on the head of this context. Fees that only the pool refuses are left out.
+    private func estimateToSend(_ request: CallRequest, as tool: ToolProfile) throws(RPCError) -> Result<Gas, CallError>
+    {
+        var call: CallRun = try run(request, at: chain.headHeight)
+        if tool.signsAsRequested,
+            request.content.maxFeePerGas < max(request.content.maxPriorityFeePerGas, call.header.baseFee)
+        {
+            call = try run(request.offering(cap: 0, tip: 0), at: chain.headHeight)
+        }
+        do throws(CallError) { return .success(try gasEstimate(call).find()) } catch { return .failure(error) }
     }
 
     /// The gas limit of the next block, unless that is too high to pay for or to run out of.
@@ -129,18 +144,14 @@ extension RPCContext {
             // A tip that nobody named does not make a request wrong.
             return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (reserve &+ usual, usual)
         }
-        let sum: UInt256 = try Self.defaultFeeCap(tip: tip, baseFee: baseFee)
-        let cap = request.maxFeePerGas ?? sum
+        let sum = (tool.pricesForNextBlock ? baseFee : baseFee &* 2).addingReportingOverflow(tip)
+        guard !sum.overflow else { throw .server("max priority fee per gas is too high") }
+        let floor: UInt256 = try tool.pricesForNextBlock ? gasPrice(as: tool) : 0
+        let cap: UInt256 = request.maxFeePerGas ?? max(sum.partialValue, floor)
         guard cap >= tip || tool.signsAsRequested else {
             throw .server("maxFeePerGas (\(cap.quantity)) < maxPriorityFeePerGas (\(tip.quantity))")
         }
         return (cap, tip)
-    }
-
-    static func defaultFeeCap(tip: UInt256, baseFee: UInt256) throws(RPCError) -> UInt256 {
-        let (sum, overflow) = (baseFee &* 2).addingReportingOverflow(tip)
-        guard !overflow else { throw .server("max priority fee per gas is too high") }
-        return sum
     }
 }
 

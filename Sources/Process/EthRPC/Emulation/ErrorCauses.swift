@@ -37,8 +37,7 @@ extension TransactionError {
         case .intrinsicGas(let required, _) where required > cap:
             return .server("intrinsic gas too low: minimum needed \(required), \(reason)", cause: cause)
         case .floorGas(let required, _) where required > cap:
-            return .server(
-                "insufficient gas for floor data gas cost: minimum needed \(required), \(reason)", cause: cause)
+            return .server("insufficient gas for floor data gas cost: minimum needed \(required), \(reason)")
         default: return inRPCTerms
         }
     }
@@ -49,6 +48,7 @@ extension TransactionError {
         case .gasLimitTooHigh(let limit, let found): .aboveTransactionGasLimit(limit: limit, found: found)
         case .initCodeTooLarge: .initCodeTooLarge
         case .intrinsicGas(let required, let limit): .intrinsicGas(required: required, limit: limit)
+        case .floorGas(let required, let limit): .floorGas(required: required, limit: limit)
         case .tipAboveFeeCap(let tip, let feeCap): .tipAboveFeeCap(tip: tip, feeCap: feeCap)
         case .feeCapBelowBaseFee(let baseFee, let feeCap): .feeCapBelowBaseFee(baseFee: baseFee, feeCap: feeCap)
         case .aboveBlockGasLimit(let limit, _): .aboveBlockGasLimit(limit: limit)
@@ -74,8 +74,9 @@ extension CallObstacle.Reason {
         case .funds(let needed, let balance): .insufficientFunds(balance: balance, cost: needed)
         case .initCodeTooLarge: .initCodeTooLarge
         case .intrinsicGas(let required, let limit): .intrinsicGas(required: required, limit: limit)
+        case .floorGas(let required, let limit): .floorGas(required: required, limit: limit)
         case .blobFeeCapTooLow: .blobFeeCapTooLow
-        case .nonceMax, .floorGas: nil
+        case .nonceMax: nil
         }
     }
 }

@@ -191,7 +191,7 @@ extension Parameter.Kind {
     package static let traceFilter = Self(
         "object: fromBlock, toBlock, blockHash, fromAddress, toAddress, mode, after, count")
     package static let bundles = Self("array of objects: transactions, blockOverride")
-    package static let bundleState = Self("object: blockNumber")
+    package static let bundleState = Self("object: blockNumber, transactionIndex")
     package static let signedBundle = Self(
         "object: txs, blockNumber, stateBlockNumber, coinbase, timestamp, gasLimit, difficulty, baseFee")
 }

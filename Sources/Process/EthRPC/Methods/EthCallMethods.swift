@@ -60,9 +60,21 @@ private func answering<Answer>(
     }
 }
 
+extension ToolProfile {
+    /// Whose simulations and state overrides the node follows. Hardhat has no eth_simulateV1.
+    package var simulationConventions: SimulationConventions { tool == .anvil ? .anvil : .geth }
+}
+
 extension CallRun {
     /// The gas limit that the caller names, or all that a call may have.
     package func gas(atMost limit: Gas) -> Gas { min(request.gas ?? .max, limit) }
+
+    /// The same call with the tool's default fee cap and its limit on execution gas.
+    package func following(_ tool: ToolProfile) -> CallRun {
+        var run: CallRun = tool.capsCallExecution ? asTransaction : self
+        if let baseFees = tool.baseFeesInCallFeeCap { run.deriveFeeCap(baseFees: baseFees) }
+        return run
+    }
 }
 
 extension RPCContext {
@@ -90,11 +102,12 @@ extension RPCContext {
     fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
         let tool: ToolProfile = tool(arguments)
         let request: CallRequest = try read(arguments, fromFirstAccount: tool.callsFromFirstAccount).request
-        var call: CallRun = try run(request, arguments)
-        if tool.derivesFeeCaps, request.maxFeePerGas == nil, let tip = request.maxPriorityFeePerGas, !tip.isZero {
-            let cap: UInt256 = try Self.defaultFeeCap(tip: tip, baseFee: call.header.baseFee)
-            call = try run(request.offering(cap: cap, tip: tip), arguments)
+        if tool.refusesBlobFeeWithoutBlobs, arguments[0]?["maxFeePerBlobGas"]?.isNull == false,
+            request.content.blobVersionedHashes.isEmpty
+        {
+            throw .invalidParameters("maxFeePerBlobGas specified without blobVersionedHashes")
         }
+        var call: CallRun = try run(request, arguments)
         if tool.skipsCallChecks, arguments[0]?["from"]?.isNull != false {
             let gas: Gas = gasCap(of: call)
             try answering(limits) { () throws(CallError) in try call.lendValue(andFeeFor: gas) }
@@ -131,12 +144,8 @@ extension RPCContext {
     /// The gas limit of a call.
     package func gas(of run: CallRun, as tool: ToolProfile) throws(RPCError) -> Gas {
         let gas: Gas = run.gas(atMost: gasCap(of: run))
-        guard tool.limitsCallsToBalance, run.request.gas == nil, !run.request.content.maxFeePerGas.isZero else {
-            return gas
-        }
-        let affordable: Gas = try answering(limits) { () throws(CallError) in try run.affordableGas() ?? 0 }
-        // A sender who cannot pay for any transaction gets the error about funds, not one about gas.
-        return affordable < run.fork.transactionGasMin ? gas : min(gas, affordable)
+        guard tool.limitsCallsToBalance, run.request.gas == nil else { return gas }
+        return try answering(limits) { () throws(CallError) in try run.limitedToBalance(gas) }
     }
 
     /// Another call, with the block and the overrides of `arguments`.
@@ -144,8 +153,9 @@ extension RPCContext {
         let height = try stateHeight(arguments.blockOrHash(1))
         let overrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
         let block = try (arguments.readOptional(3, BlockOverrides.init) ?? .none).checkedForCall()
-        let run: CallRun = try run(call, at: height, supposing: overrides, block: block)
-        return tool(arguments).capsCallExecution ? run.asTransaction : run
+        let tool: ToolProfile = tool(arguments)
+        return try run(call, at: height, supposing: overrides.following(tool.simulationConventions), block: block)
+            .following(tool)
     }
 
     package func run(

@@ -65,7 +65,7 @@ final class PendingBlocks: Sendable {
         _ next: NextBlock, after head: LoadedBlock, at moment: (overrides: Int, rollbacks: Int), in context: RPCContext
     ) throws(RPCError) -> RPCContext {
         let start = WorkClock.now
-        let pending = try build(next, after: head, in: context)
+        let pending = try build(next, with: next.candidates, after: head, in: context)
         let view = context.over(PendingChain(base: context.chain, pending: pending))
         let end = ContinuousClock.now
         let time = WorkClock.now - start
@@ -81,8 +81,24 @@ final class PendingBlocks: Sendable {
 }
 
 extension PendingBlocks {
+    /// `context` over a pending block with only those transactions of `sender` whose nonces are below `nonce`.
+    /// Nil if the pool has no others, so that this is the ordinary pending block.
+    func view(over context: RPCContext, ofSender sender: Address, below nonce: UInt64) async throws(RPCError)
+        -> RPCContext?
+    {
+        let report = await context.node.nextBlock(unlessAt: nil, candidatesMax: context.limits.pendingTransactionsMax)
+        guard case .changed(let next) = report else { return nil }
+        let own: [SentTransaction] = next.candidates.filter { $0.sender == sender && $0.transaction.nonce < nonce }
+        guard own.count < next.candidates.count else { return nil }
+        guard let parent = try context.block(.height(next.parent)) else {
+            throw .internalError("block \(next.parent) is missing")
+        }
+        let pending: PendingBlock = try build(next, with: own, after: parent, in: context)
+        return context.over(PendingChain(base: context.chain, pending: pending))
+    }
+
     private func build(
-        _ next: NextBlock, after head: LoadedBlock, in context: RPCContext
+        _ next: NextBlock, with candidates: [SentTransaction], after head: LoadedBlock, in context: RPCContext
     ) throws(RPCError) -> PendingBlock {
         let draft = try PendingBlockDraft(
             after: head.block, beneficiary: next.beneficiary, timestamp: next.timestamp,
@@ -90,7 +106,7 @@ extension PendingBlocks {
             under: context.profile(above: head.header.number), within: .after(context.limits.pendingBlockTimeout))
         let end = WorkClock.now + context.limits.pendingBlockTime
         do {
-            return try draft.run(next.candidates, until: TimeLimit { WorkClock.now >= end })
+            return try draft.run(candidates, until: TimeLimit { WorkClock.now >= end })
         } catch {
             switch error {
             case .chain(let error): throw error.inRPCTerms

@@ -44,6 +44,7 @@ extension RPCContext {
     func transferGas(_ arguments: Arguments) async throws(RPCError) -> Gas? {
         // Calldata and blobs must not be decoded twice.
         guard arguments[2] == nil, arguments[3] == nil, let object = arguments[0]?.object,
+            !object.names("maxFeePerBlobGas"),
             ["data", "input", "blobs", "sidecar"].allSatisfy({ !object.names($0) || object[$0]?.string == "0x" })
         else { return nil }
         let call: CallArgument = try read(arguments, fromFirstAccount: tool(arguments).callsFromFirstAccount)
