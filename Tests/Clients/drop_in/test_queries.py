@@ -232,6 +232,29 @@ class Queries(unittest.TestCase):
         self.assertEqual(proven(root, POOR, rpc("eth_getProof", POOR, [], "latest")["accountProof"]), b"")
         self.assertEqual(hashed(rpc("eth_getProof", CONTRACT, [], "0x1")["accountProof"][0]), self.block("0x1")["stateRoot"])
 
+    def test_an_absent_account_has_zero_hashes_and_keys_keep_their_form(self):
+        proof = self.rpc("eth_getProof", POOR, ["0x01", "0x" + "0" * 62 + "1", word(1)], "latest")
+        self.assertEqual((proof["codeHash"], proof["storageHash"]), (word(0), word(0)))
+        self.assertEqual(proof["storageProof"], [{"key": key, "value": "0x0", "proof": []} for key in ("0x1", word(1), word(1))])
+        self.assertIsNone(self.rpc("debug_codeByHash", hashed("0x")))
+
+    def test_the_pending_state_has_proofs_and_storage_roots(self):
+        rpc = self.rpc
+        rpc("evm_setAutomine", False)
+        # The code stores the value of the call in slot 0.
+        rpc("anvil_setCode", CONTRACT, "0x345f55")
+        rpc("anvil_setStorageAt", CONTRACT, "0x1", word(7))
+        rpc("eth_sendTransaction", {"from": DEV0, "to": CONTRACT, "value": "0x5"})
+        trie, pending = HexaryTrie({}), rpc("eth_getBlockByNumber", "pending", True)
+        for block, slot, value, balance in [("latest", 1, 7, "0x0"), ("pending", 0, 5, "0x5")]:
+            trie[keccak(hexstr=word(slot))] = rlp.encode(value)
+            account, proof = rpc("eth_getAccount", CONTRACT, block), rpc("eth_getProof", CONTRACT, [word(slot)], block)
+            self.assertEqual([account["storageRoot"], proof["storageHash"]], [to_hex(trie.root_hash)] * 2)
+            self.assertEqual([account["balance"], proof["balance"], proof["storageProof"][0]["value"]], [balance, balance, hex(value)])
+        self.assertEqual(rlp.decode(proven(hashed(proof["accountProof"][0]), CONTRACT, proof["accountProof"]))[2], trie.root_hash)
+        self.assertEqual(rpc("eth_getProof", DEV1, [], "pending")["balance"], rpc("eth_getBalance", DEV1, "pending"))
+        self.assertEqual(rpc("eth_getTransactionByBlockNumberAndIndex", "pending", "0x0")["transactionIndex"], pending["transactions"][0]["transactionIndex"])
+
     def test_storage_is_read_in_batches_of_limited_size(self):
         rpc, slots = self.rpc, {CONTRACT: [word(1), word(2), word(3)], HELPER: [word(1)]}
         for account, slot in [(CONTRACT, 1), (HELPER, 1), (CONTRACT, 2)]:
@@ -241,6 +264,7 @@ class Queries(unittest.TestCase):
         for block in ("0x0", "0x1", "latest", "pending"):
             single = {account: [rpc("eth_getStorageAt", account, key, block) for key in keys] for account, keys in slots.items()}
             self.assertEqual(rpc("eth_getStorageValues", slots, block), single)
+        self.assertEqual([rpc.error_code("eth_getStorageValues", empty, "latest") for empty in ({}, {POOR: []})], [-32602, None])
         full = {POOR: [word(slot) for slot in range(1024)]}
         self.assertEqual(rpc("eth_getStorageValues", full, "latest"), {POOR: [word(0)] * 1024})
         self.assertEqual(self.message("eth_getStorageValues", full | slots, "latest"), "total slot count 1028 exceeds limit 1024")

@@ -212,14 +212,15 @@ class OnGenesis(Simulating):
         heir = running(LOG + calling(HELPER) + LOG, state={HELPER: funded | {"code": f"0x73{POOR[2:]}ff"}})
         self.assertEqual(self.logs(heir), [{0: CONTRACT, 1: (HELPER, POOR, 5), 2: CONTRACT}])
 
-    def test_reverted_logs_use_up_their_indexes(self):
+    def test_reverted_logs_use_no_index(self):
         for transfers in (False, True):
-            for code, last in [(LOG + LOG + REVERT, 3), ("a0", 1)]:
+            for code in (LOG + LOG + REVERT, "a0"):
                 nested = running(LOG + calling(HELPER) + LOG, state={HELPER: {"code": "0x" + code}})
-                self.assertEqual(self.logs(nested, transfers), [{0: CONTRACT, last: CONTRACT}])
+                self.assertEqual(self.logs(nested, transfers), [{0: CONTRACT, 1: CONTRACT}])
         payment = {"from": DEV0, "to": CONTRACT, "value": "0x1"}
-        self.assertEqual(self.logs(running("5b") | {"calls": [payment | {"gas": 21_000}, payment]}), [{}, {1: (DEV0, CONTRACT, 1)}])
-        self.assertEqual(self.logs(running("6000806001f0" + LOG, {"balance": "0x1", "nonce": hex(NONCE_MAX)})), [{1: CONTRACT}])
+        self.assertEqual(self.logs(running("5b") | {"calls": [payment | {"gas": 21_000}, payment]}), [{}, {0: (DEV0, CONTRACT, 1)}])
+        self.assertEqual(self.logs(running(LOG) | {"calls": [payment] * 2}, transfers=False), [{0: CONTRACT}, {1: CONTRACT}])
+        self.assertEqual(self.logs(running("6000806001f0" + LOG, {"balance": "0x1", "nonce": hex(NONCE_MAX)})), [{0: CONTRACT}])
 
     def test_a_real_log_from_the_address_of_transfers_stays_in_the_receipt(self):
         imitation = block({"to": TRANSFERS}, state={TRANSFERS: {"code": f"0x7f{TRANSFER_TOPIC}600080a1"}})
