@@ -20,7 +20,7 @@ package enum System {
     }
 
     /// Makes the folder at `path` and those above it unless they are there.
-    static func makeDirectories(_ path: String) throws(TestnetError) {
+    package static func makeDirectories(_ path: String) throws(TestnetError) {
         if exists(path) { return }
         if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
             try makeDirectories(String(path[..<slash]))

@@ -10,7 +10,7 @@ from contextlib import suppress
 from http.client import HTTPException
 
 from drop_in.state_files import WithFile, block, dump, encoded, history, send
-from support.anvil import ONE_NODE, expect_no_remains
+from support.anvil import ONE_NODE, expect_no_remains, start_anvil
 from support.bytecode import store
 from support.client import DEADLINE, Client, wait_until
 from support.constants import DEV0, DEV1, STRANGER
@@ -45,6 +45,14 @@ class Saving(WithFile):
             self.assertEqual(self.stop()["accounts"][STRANGER]["balance"], hex(count))
         self.launch(validators=4)
         self.assertEqual(self.stop()["best_block_number"], 3)
+
+    def test_a_path_with_a_final_slash_is_a_directory_that_is_created(self):
+        folder = temporary_folder(self.addCleanup) / "states/first"
+        process, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--state", f"{folder}/")
+        rpc("evm_mine")
+        process.terminate()
+        self.assertEqual(process.wait(DEADLINE), 0)
+        self.assertEqual(json.loads((folder / "state.json").read_bytes())["best_block_number"], 1)
 
     def test_a_hangup_saves_unless_it_is_ignored(self):
         # The test itself may run under nohup.

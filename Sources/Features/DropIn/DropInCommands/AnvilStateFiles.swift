@@ -38,9 +38,10 @@ struct AnvilStateOptions: ParsableArguments {
         }
     }
 
-    /// A directory stands for the state.json in it. A link stands for its target, which a dump must not replace.
+    /// A directory, or a path that ends in a slash, stands for the state.json in it. A link stands for its target, which
+    /// a dump must not replace.
     private static func file(_ path: String) -> String {
-        let file: String = System.exists(path + "/.") ? path + "/state.json" : path
+        let file: String = path.hasSuffix("/") || System.exists(path + "/.") ? path + "/state.json" : path
         return UserFile(file).isSpecial ? file : System.absolute(file)
     }
 
@@ -79,6 +80,7 @@ struct AnvilStateOptions: ParsableArguments {
     func writer(recentBlocks: UInt64?) throws -> AnvilStateWriter? {
         guard let path = (dumpState ?? state).map(Self.file) else { return nil }
         if !UserFile(path).isSpecial {
+            try System.makeDirectories(System.absolute(SettingsPath.resolve(".", besides: path)))
             Self.removeDrafts(of: path)
             let probe: String = "\(path)\(SettingsFile.draftInfix)\(ProcessInfo.processInfo.processIdentifier)"
             do throws(ConfigurationError) { try SettingsFile.write([], to: probe) } catch {
