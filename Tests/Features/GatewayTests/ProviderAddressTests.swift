@@ -92,6 +92,13 @@ import Testing
             try FoundryAliases(directory: folder.path, environment: ["FOUNDRY_PROFILE": "ci"]).urls(for: "plain") == [
                 "http://ci"
             ])
+        try write("URL=http://chosen\n", "chosen.env")
+        func urls(readingVariablesFrom file: String) throws -> [String] {
+            try FoundryAliases(directory: folder.path, environment: ["KEY": "k", "FOUNDRY_ENV_FILE": file])
+                .urls(for: "with-key")
+        }
+        #expect(try urls(readingVariablesFrom: "chosen.env") == ["http://chosen/k"])
+        #expect(throws: FoundryAliases.AliasError.self) { try urls(readingVariablesFrom: "missing.env") }
         let unset = #expect(throws: FoundryAliases.AliasError.self) { try aliases.urls(for: "unset") }
         #expect(unset?.description.contains("needs NONE") == true)
         try write("[rpc_endpoints]\nplain = \"http://a\n", "foundry.toml")

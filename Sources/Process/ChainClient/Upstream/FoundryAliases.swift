@@ -57,11 +57,22 @@ package struct FoundryAliases {
         return [name]
     }
 
-    /// The environment, and what the `.env` files add to it. The first definition counts.
+    /// The text of the file that `FOUNDRY_ENV_FILE` names, or else that of each `.env` file.
+    private func variableFiles(in directories: [String]) throws(AliasError) -> [String] {
+        guard let name = environment["FOUNDRY_ENV_FILE"], !name.isEmpty else {
+            return try directories.map { place throws(AliasError) in try Self.text(of: "\(place)/.env") ?? "" }
+        }
+        guard let text = try Self.text(of: name.hasPrefix("/") ? name : "\(directory)/\(name)") else {
+            throw AliasError(description: "FOUNDRY_ENV_FILE names \(name), which is not a file")
+        }
+        return [text]
+    }
+
+    /// The environment, and what the files of variables add to it. The first definition counts.
     private func variables(in directories: [String]) throws(AliasError) -> [String: String] {
         var found: [String: String] = environment
-        for directory in directories {
-            for line in try Self.text(of: "\(directory)/.env")?.split(whereSeparator: \.isNewline) ?? [] {
+        for text in try variableFiles(in: directories) {
+            for line in text.split(whereSeparator: \.isNewline) {
                 let parts: [Substring] = line.split(separator: "=", maxSplits: 1)
                 guard parts.count == 2, !parts[0].contains("#"),
                     let name = parts[0].split(whereSeparator: \.isWhitespace).last.map(String.init), found[name] == nil
