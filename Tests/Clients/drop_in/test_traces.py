@@ -123,7 +123,7 @@ class Lists(SharedNode):
         self.assertEqual(self.rpc("debug_traceTransaction", UNKNOWN, CALLS)["structLogs"], [], "titanoboa's probe")
         self.assert_error(-32602, "pending", "trace_block", "pending")
         self.assert_error(-32602, "pending", "trace_replayBlockTransactions", "pending", ["trace"])
-        self.assertEqual(self.rpc("debug_traceBlockByNumber", "0x0", CALLS), [])
+        self.assert_error(-32000, "genesis", "debug_traceBlockByNumber", "0x0", CALLS)
 
     def test_future_blocks_and_numeric_indices_are_refused(self):
         sent = self.send(to=DEV1)

@@ -162,6 +162,8 @@ extension RPCContext {
             options = try TraceOptions(arguments, 1, self)
             replay = try self.replay(block)
         } catch {
+            // Block 0 is not traceable, and has no transaction that could report it.
+            guard block.header.number > 0 else { throw error }
             return writer.array(block.block.transactions) { writer, transaction in
                 writer.value(["txHash": .string(transaction.hash.hex), "error": .string(error.message)])
             }
