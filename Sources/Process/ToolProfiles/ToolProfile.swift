@@ -121,9 +121,12 @@ public struct ToolProfile: Sendable {
         return tool
     }
 
+    /// The release whose behavior `anvil` has.
+    public static let anvilRelease: String = "1.11.0"
+
     public static let anvil: ToolProfile = {
         var tool: ToolProfile = developmentNode
-        (tool.clientVersionPrefix, tool.errors) = ("anvil/v1.0.0/", .anvil)
+        (tool.clientVersionPrefix, tool.errors) = ("anvil/v\(anvilRelease)/", .anvil)
         (tool.hasGenesisContracts, tool.sharesTimestamps, tool.slotsPerEpoch) = (true, true, 32)
         (tool.refusesLowFeeCap, tool.defaultGas) = (.always, .estimateOrBlockLimit)
         (tool.skipsCallChecks, tool.signsToBytes, tool.tracesUnknownHashes) = (true, true, true)

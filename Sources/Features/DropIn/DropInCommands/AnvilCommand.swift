@@ -18,6 +18,7 @@ struct AnvilCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Run a temporary network in the foreground, with anvil's options.",
         discussion: """
+            It follows anvil \(ToolProfile.anvilRelease). \
             The nodes are stopped and their directory is deleted when this process ends, even if it is killed. \
             With a state file, the directory is kept until the last save has succeeded. \
             A link to this program with the name anvil runs this command, so test frameworks start it in anvil's place.

@@ -76,7 +76,7 @@ extension JSONWriter {
         }
         if dialect.hasLongMetadata {
             name("clientSemver")
-            let parts: [Substring] = context.clientVersion.split(separator: "/")
+            let parts: [Substring] = context.clientVersion.split(separator: "/").map { $0.drop { $0 == "v" } }
             value(parts.first { $0.first?.isNumber == true }.map { .string(String($0)) } ?? .null)
             name("clientCommitSha")
             value(embeddedCommit().map { .string($0) } ?? .null)
