@@ -23,10 +23,11 @@ struct UnusedAnvilOption {
         UnusedAnvilOption(
             names: [
                 "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",
-                "--tempo.fee-payer", "--base-activation-admin",
+                "--tempo.fee-payer", "--tempo.epoch-length", "--tempo.consensus-seed", "--base-activation-admin",
             ], refusal: "the chain has only Ethereum's and Klaytn's transactions"),
+        UnusedAnvilOption(names: ["--profile"], refusal: "name the profile in the variable FOUNDRY_PROFILE"),
         UnusedAnvilOption(
-            names: ["completions", "generate-fig-spec"], refusal: "use `firetower --generate-completion-script`"),
+            names: ["completions", "com", "generate-fig-spec"], refusal: "use `firetower --generate-completion-script`"),
     ]
 
     /// Throws unless all of these words are options without an effect, and their values.

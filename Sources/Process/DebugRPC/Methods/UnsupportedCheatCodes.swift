@@ -19,7 +19,9 @@ private let reasons: [(names: [String], reason: String)] = [
     (["debug_freeOSMemory"], "it has no effect in anvil, and needs --like anvil"),
     (
         ["eth_signRawTransaction", "anvil_dealTIP20", "anvil_setFeeToken", "anvil_setValidatorFeeToken"]
-            + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction"], "it belongs to the Tempo network"
+            + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction", "anvil_tempoCreateToken"]
+            + ["anvil_tempoConsensusIdentity", "anvil_tempoRotateConsensusIdentity"],
+        "it belongs to the Tempo network"
     ),
     (["anvil_setRpcUrl"], "this network is no fork; make it one with anvil_reset"),
     (["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash"], "the chain has no blob transactions"),
@@ -46,6 +48,11 @@ private func effect(of name: String) -> MethodTraits.Effect {
     (CheatCodeMethod(rawValue: name)?.declaredTraits ?? DebugMethod(rawValue: name)?.declaredTraits)?.effect ?? .control
 }
 
-package let unsupportedCheatCodes: [UnsupportedMethods] = reasons.map {
-    UnsupportedMethods(listing: $0.names.map { MethodIdentity($0, MethodTraits(effect(of: $0))) }, because: $0.reason)
-}
+package let unsupportedCheatCodes: [UnsupportedMethods] =
+    reasons.map {
+        UnsupportedMethods(
+            listing: $0.names.map { MethodIdentity($0, MethodTraits(effect(of: $0))) }, because: $0.reason)
+    } + [
+        UnsupportedMethods(["tempo_*", "consensus_*"], because: "it belongs to the Tempo network"),
+        UnsupportedMethods(["base_*"], because: "it belongs to the Base network"),
+    ]
