@@ -6,7 +6,7 @@ public import Primitives
 /// find honest votes of one chain held against votes of the other.
 public struct ChainIdentity: Hashable, Sendable {
     public var chainID: UInt64
-    /// The hash of block 0.
+    /// The `hash` of the genesis.
     public var genesis: Hash32
 
     public init(chainID: UInt64, genesis: Hash32) {

@@ -72,5 +72,5 @@ extension Genesis {
     public var height: Height { pin?.number ?? 0 }
 
     /// The hash that the first sealed block names as its parent.
-    public var lastHash: Hash32 { pin?.hash ?? hash }
+    public var lastHash: Hash32 { pin?.hash ?? blockHash }
 }

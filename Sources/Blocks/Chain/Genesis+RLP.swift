@@ -7,6 +7,7 @@ extension Genesis: RLPEncodable, RLPDecodable {
     public static let encodedCodeBytesMax = ChainRules.codeBytesUsual
 
     /// [rules, council, timestamp in milliseconds, gas limit, base fee, accounts]: all that block 0 is made of.
+    /// The run id follows, if there is one.
     ///
     /// Whoever reads it computes the same hash, so it cannot be changed unnoticed by anybody who knows that hash.
     public func encode(into encoder: inout RLPEncoder) {
@@ -17,11 +18,12 @@ extension Genesis: RLPEncodable, RLPDecodable {
             list.append(gasLimit)
             list.append(baseFeePerGas)
             list.append(list: accounts)
+            if let runID { list.append(runID) }
         }
     }
 
     public convenience init(from decoder: inout RLPDecoder) throws(RLPError) {
-        try self.init(from: &decoder, versionMax: ChainRules.featureListVersion, takesStateFiles: true)
+        try self.init(from: &decoder, versionMax: ChainRules.featureListVersion, isForContract: false)
     }
 
     /// Decodes like a program that knows the rules only up to `versionMax`, with the same errors.
@@ -31,8 +33,9 @@ extension Genesis: RLPEncodable, RLPDecodable {
         try decoder.finish()
     }
 
-    /// - Parameter takesStateFiles: Lifts the limits on the accounts of a state file. For contracts, they are chain rules.
-    private convenience init(from decoder: inout RLPDecoder, versionMax: UInt64, takesStateFiles: Bool = false)
+    /// - Parameter isForContract: What a contract accepts is a chain rule: it limits the accounts of a state file too,
+    ///   and refuses a run id.
+    private convenience init(from decoder: inout RLPDecoder, versionMax: UInt64, isForContract: Bool = true)
         throws(RLPError)
     {
         let start = decoder.position
@@ -43,7 +46,7 @@ extension Genesis: RLPEncodable, RLPDecodable {
         let gasLimit = try list.uint64()
         let baseFeePerGas = try list.uint256()
         var accounts: [GenesisAccount] = []
-        if takesStateFiles, rules.start?.stateFile != nil {
+        if !isForContract, rules.start?.stateFile != nil {
             // The length of the encoding bounds all lists.
             var items: RLPDecoder = try list.list()
             let bytes: Int = decoder.position - start
@@ -53,17 +56,20 @@ extension Genesis: RLPEncodable, RLPDecodable {
         } else {
             accounts = try list.array(of: GenesisAccount.self, max: Genesis.encodedEntriesMax)
         }
+        let runID: Hash32? = isForContract || list.isAtEnd ? nil : try list.hash()
         try list.finish()
+        let decoded: Genesis
         do throws(GenesisError) {
-            try self.init(
+            decoded = try Genesis(
                 rules: rules, council: council, timestampMilliseconds: timestampMilliseconds, gasLimit: gasLimit,
                 baseFeePerGas: baseFeePerGas, accounts: accounts)
         } catch {
             throw .invalidValue(at: start, error.revertText)
         }
-        guard self.accounts == accounts else {
+        guard decoded.accounts == accounts else {
             throw .invalidValue(at: start, "genesis accounts out of order, with empty slots or without predeploys")
         }
+        self.init(decoded, runID: runID)
     }
 }
 

@@ -128,8 +128,14 @@ public final class Genesis: Sendable {
     public let origin: Origin?
     public let start: ChainStart
 
+    /// Distinguishes networks that have the same block 0, and so the same validator keys. Nil if the keys are random.
+    public let runID: Hash32?
+
     private let header: Header
-    /// The hash of block 0, by which nodes know that they are on one chain. Every vote is signed for it.
+    /// The hash of block 0.
+    let blockHash: Hash32
+    /// The hash by which nodes know that they are on one chain. Every vote is signed for it. It is that of block 0,
+    /// unless there is a `runID`.
     public let hash: Hash32
 
     /// - Parameter accounts: In any order. `Predeploys` are added where there is none at their address. Slots that
@@ -159,10 +165,18 @@ public final class Genesis: Sendable {
         self.init(rules, council, timestampMilliseconds, gasLimit, baseFeePerGas, stateRoot, .deferred(load))
     }
 
+    /// The same genesis, with the same block 0, under another `runID`.
+    package convenience init(_ other: Genesis, runID: Hash32?) {
+        self.init(
+            other.rules, other.council, other.timestampMilliseconds, other.gasLimit, other.baseFeePerGas,
+            other.header.stateRoot, other.allocation.withLock { $0 }, runID: runID)
+    }
+
     private init(
         _ rules: ChainRules, _ council: Council, _ timestampMilliseconds: UInt64, _ gasLimit: Gas,
-        _ baseFeePerGas: UInt256, _ root: Hash32, _ allocation: Allocation
+        _ baseFeePerGas: UInt256, _ root: Hash32, _ allocation: Allocation, runID: Hash32? = nil
     ) {
+        self.runID = runID
         self.rules = rules
         (origin, start) = (rules.origin, rules.start ?? ChainStart())
         self.council = council
@@ -179,7 +193,9 @@ public final class Genesis: Sendable {
             prevRandao: hasBeaconRoot ? .zero : rules.hash, baseFeePerGas: baseFeePerGas,
             excessBlobGas: rules.blobs?.initialExcess ?? 0, parentBeaconBlockRoot: hasBeaconRoot ? rules.hash : .zero
         ).conforming(to: rules)
-        hash = header.hash
+        let blockHash: Hash32 = header.hash
+        self.blockHash = blockHash
+        hash = runID.map { keccak256(blockHash.bytes + $0.bytes) } ?? blockHash
     }
 
     /// In ascending order of address, `Predeploys` among them; the slots of each ascend too, and hold no zeros.

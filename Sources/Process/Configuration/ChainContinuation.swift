@@ -29,6 +29,8 @@ package struct ChainBaseline: Hashable, Sendable {
     fileprivate var children: Bool = false
     fileprivate var omitsCreate2Deployer: Bool = false
     fileprivate var chosen: [String] = []
+    fileprivate var derivesNodeKeys: Bool = false
+    fileprivate var slotOffset: UInt64?
     /// False if the manifest turns off the `blobs` amendment, and for a network of a release without it.
     var allowsBlobs: Bool = false
     fileprivate var blobSchedule: BlobSchedule?
@@ -49,6 +51,8 @@ package struct ChainBaseline: Hashable, Sendable {
         fields.required("children", \.children, .bool)
         fields.required("omitsCreate2Deployer", \.omitsCreate2Deployer, .bool)
         fields.required("chosen", \.chosen, .array(.string))
+        fields.sparse("derivesNodeKeys", \.derivesNodeKeys, .bool)
+        fields.optional("slotOffset", \.slotOffset, .quantity)
         fields.sparse("blobs", \.allowsBlobs, .bool)
         fields.optional("blobSchedule", \.blobSchedule, BlobSchedule.format)
         fields.optional("alloc", \.accounts, .allocation())
@@ -87,6 +91,7 @@ extension TestnetManifest {
                 children: self.children,
                 omitsCreate2Deployer: omitsCreate2Deployer,
                 chosen: [key(\.chainID), key(\.gasLimit), key(\.baseFeePerGas), key(\.hardfork)].compactMap(\.self),
+                derivesNodeKeys: derivesNodeKeys, slotOffset: continuation.start.slotOffset,
                 allowsBlobs: document[SettingTable.key(\.features)]?[BlobRules.featureName] != false,
                 blobSchedule: self.blobSchedule)
     }
@@ -106,6 +111,8 @@ extension TestnetManifest {
         restore(\.hardfork, baseline.hardfork)
         self.blobSchedule = baseline.blobSchedule
         self.codeBytesMax = baseline.codeBytesMax
+        derivesNodeKeys = baseline.derivesNodeKeys
+        continuation.start.slotOffset = baseline.slotOffset
         (self.timestamp, self.children, omitsCreate2Deployer) = (
             baseline.timestamp, baseline.children, baseline.omitsCreate2Deployer
         )
@@ -127,6 +134,7 @@ extension TestnetManifest {
     package mutating func continueOrigin(after header: EthereumHeader, chainID: UInt64, hardfork: Hardfork?) {
         continuation.baseline = baseline
         self.children = false
+        continuation.start.slotOffset = nil
         if emulation.profile.takesOriginChainID, !isChosen(\.chainID) { self.chainID = chainID }
         if !isChosen(\.hardfork) { self.hardfork = hardfork ?? self.hardfork }
         follow(header, gasLimit: header.gasLimit, takesFees: !isChosen(\.baseFeePerGas))
@@ -147,12 +155,17 @@ extension TestnetManifest {
     private mutating func follow(_ header: EthereumHeader, gasLimit: Gas, takesFees: Bool) {
         if !isChosen(\.gasLimit), Self.gasLimits.contains(gasLimit) { self.gasLimit = gasLimit }
         allowCallsOfBlockSize()
-        // A development node has the slot 0 in every block.
-        if let slot = header.slotNumber, slot > 0 { continuation.start.slotOffset = slot &- header.number }
+        continueSlots(from: header.slotNumber, at: header.number)
         guard takesFees else { return }
         let staysZero: Bool = self.tool == .anvil && header.baseFeePerGas == 0
         self.baseFeePerGas = header.baseFee
         continuation.start.baseFee = staysZero ? 0 : EthereumChain.baseFee(after: header)
+    }
+
+    /// Gives the block at `height` this slot, and each later block the next one.
+    package mutating func continueSlots(from slot: UInt64?, at height: Height) {
+        // A development node has the slot 0 in every block.
+        if let slot, slot > 0 { continuation.start.slotOffset = slot &- height }
     }
 
     /// Whether the base fee is 0 for good.

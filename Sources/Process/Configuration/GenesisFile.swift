@@ -51,7 +51,7 @@ public struct GenesisFile: Sendable {
     /// - Precondition: `text` is a valid genesis file with this outline and state root.
     init(outline: JSONValue, stateRoot: Hash32, accountsIn text: Bytes, file: String) throws(ConfigurationError) {
         let fields: UncheckedGenesis = try UncheckedGenesis.format.load(outline, file: file)
-        genesis = try fields.validated(file: file) { council throws(GenesisError) in
+        let read: Genesis = try fields.validated(file: file) { council throws(GenesisError) in
             try Genesis(
                 rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
                 gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, stateRoot: stateRoot
@@ -61,6 +61,7 @@ public struct GenesisFile: Sendable {
                 }
             }
         }
+        genesis = Genesis(read, runID: fields.runID)
     }
 
     static func text(of file: String) throws(ConfigurationError) -> Bytes {
@@ -87,11 +88,12 @@ public struct GenesisFile: Sendable {
     }
 
     private static func genesis(_ fields: UncheckedGenesis, file: String) throws(ConfigurationError) -> Genesis {
-        try fields.validated(file: file) { council throws(GenesisError) in
+        let read: Genesis = try fields.validated(file: file) { council throws(GenesisError) in
             try Genesis(
                 rules: fields.rules, council: council, timestampMilliseconds: fields.timestampMilliseconds,
                 gasLimit: fields.gasLimit, baseFeePerGas: fields.baseFeePerGas, accounts: fields.alloc)
         }
+        return Genesis(read, runID: fields.runID)
     }
 
     private static func accounts(_ fields: UncheckedGenesis, file: String) throws(ConfigurationError)
@@ -120,7 +122,7 @@ public struct GenesisFile: Sendable {
         UncheckedGenesis(
             chainID: genesis.rules.chainID, timestampMilliseconds: genesis.timestampMilliseconds,
             gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, rules: genesis.rules,
-            council: genesis.council.members, alloc: accounts
+            council: genesis.council.members, alloc: accounts, runID: genesis.runID
         ).json
     }
 }
@@ -144,6 +146,7 @@ private struct UncheckedGenesis: JSONDocument {
     var rules: ChainRules = .defaults
     var council: [CouncilMember] = []
     var alloc: [GenesisAccount] = []
+    var runID: Hash32?
 
     static let format: JSONFormat<UncheckedGenesis> = .settings("GenesisFile", blank: .init()) { fields in
         fields.required("council", \.council, .array(member, max: Council.memberMax))
@@ -153,6 +156,7 @@ private struct UncheckedGenesis: JSONDocument {
         fields.required("timestampMilliseconds", \.timestampMilliseconds, .unsigned)
         fields.defaulted("gasLimit", \.gasLimit, .unsigned)
         fields.defaulted("baseFeePerGas", \.baseFeePerGas, .amount)
+        fields.optional("runId", \.runID, .hash)
         fields.check { file, _ in file.rules.chainID = file.chainID }
     }
 

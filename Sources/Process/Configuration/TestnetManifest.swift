@@ -15,6 +15,9 @@ public struct TestnetManifest: Hashable, Sendable {
     /// Whether a network like anvil keeps EIP-7825, and whether it lacks the CREATE2 deployer. The file has neither.
     public var limitsTransactionGas: Bool = false
     public var omitsCreate2Deployer: Bool = false
+    /// Whether the keys of the nodes follow from the mnemonic, so that each start has the same block 0. Only the command
+    /// `anvil` sets it: contracts refuse the run id that such a genesis needs, so it suits no economy and no child chain.
+    package var derivesNodeKeys: Bool = false
     /// So many of the validators, the last ones, have no seat at first. It does not come from the file.
     public var standbyValidators: Int = 0
     /// What a new child needs to follow its root's rollbacks. It comes from the parent chain, not from the file.

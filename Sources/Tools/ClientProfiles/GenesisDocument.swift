@@ -79,9 +79,9 @@ public struct GenesisDocument: Sendable {
 
     /// Gives a development chain the accounts and settings that anvil takes from a genesis.
     ///
-    /// - Returns: What only a running chain can be given.
+    /// - Returns: What only a running chain can be given, and the slot of the block with that number.
     package func apply(to manifest: inout TestnetManifest) throws(ImportProblem) -> (
-        number: Height?, coinbase: Address?
+        number: Height?, coinbase: Address?, slot: UInt64?
     ) {
         func number(_ key: String, of fields: JSONReader, in range: ClosedRange<UInt64>) throws(JSONMismatch) -> UInt64?
         {
@@ -108,14 +108,21 @@ public struct GenesisDocument: Sendable {
             manifest.timestamp = try number("timestamp", of: document, in: 0...Override.timestampMax)
             manifest.chainID =
                 try number("chainId", of: config, in: TestnetManifest.chainIDs) ?? manifest.chainID
-            manifest.gasLimit = try number("gasLimit", of: document, in: TestnetManifest.gasLimits) ?? manifest.gasLimit
+            // As in anvil, a limit of 0 stands for the default.
+            if try document.optional("gasLimit", .uint64) != 0 {
+                manifest.gasLimit =
+                    try number("gasLimit", of: document, in: TestnetManifest.gasLimits) ?? manifest.gasLimit
+            }
             manifest.baseFeePerGas = try document.optional("baseFeePerGas", .uint256) ?? manifest.baseFeePerGas
             let rules: PermissionedRules? = chain.rules.permissioned?[0]
             if case .fixed(let fee) = rules?.baseFee { manifest.baseFeePerGas = fee }
             manifest.codeBytesMax = rules?.codeBytesMax.map {
                 min(max($0, ChainRules.codeBytesUsual), ChainRules.codeBytesLimit)
             }
-            return (try document.optional("number", .uint64), coinbase == .zero ? nil : coinbase)
+            return (
+                try document.optional("number", .uint64), coinbase == .zero ? nil : coinbase,
+                try document.optional("slotNumber", .uint64)
+            )
         } catch {
             throw source.problem(error)
         }

@@ -30,7 +30,7 @@ struct VerifyFaultCommand: CheckCommand, FormattedCommand {
     @Option(help: ArgumentHelp("The genesis file of the chain that the proof is about.", valueName: "file"))
     var genesis: String?
 
-    @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
+    @Option(help: "The genesis hash of that chain, if the file includes its genesis.")
     var genesisHash: String?
 
     @OptionGroup var client: ClientOption

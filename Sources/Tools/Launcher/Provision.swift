@@ -63,13 +63,15 @@ public struct Provision: Sendable {
             checked.clockOffset = max(0, checked.clockOffset)
         }
         var provision = Provision(checked, in: folder)
-        if manifest.allowFaultInjection { provision.decisionKey = Secret(NodeKey().secret) }
+        let wallet: HDWallet = HDWallet(mnemonic)
+        if manifest.allowFaultInjection {
+            provision.decisionKey = Secret(try keys(of: wallet).key(for: "recovery").secret)
+        }
         // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.
         let relayers = manifest.rangers > 0 ? manifest.council..<manifest.council + manifest.rangers : 0..<1
         for index in relayers where manifest.parentNode != nil {
             provision.relayKeys[manifest.nodeName(index)] = NodeKey().secret
         }
-        let wallet = HDWallet(mnemonic)
         for index in 0..<(manifest.economy == nil ? 0 : manifest.council + manifest.rangers) {
             let account = UInt32(index) + (index < manifest.council ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
             provision.accountSecrets[manifest.nodeName(index)] = try Self.account(account, of: wallet).secret
@@ -80,7 +82,7 @@ public struct Provision: Sendable {
     /// Throws if no genesis follows from `manifest`. It writes nothing.
     package func checkGenesis() throws(TestnetError) {
         let wallet: HDWallet = HDWallet(try Self.mnemonic(of: manifest))
-        _ = try genesis(wallet, nodeKeys(), developmentAccounts(wallet), manifest.startMilliseconds ?? 0)
+        _ = try genesis(wallet, nodeKeys(wallet), developmentAccounts(wallet), manifest.startMilliseconds ?? 0)
     }
 
     /// The words of a new network, as they should be written.
@@ -124,7 +126,7 @@ public struct Provision: Sendable {
     private func write(
         _ wallet: HDWallet, timestampMilliseconds: UInt64
     ) throws(TestnetError) -> NetworkRecord {
-        let keys = nodeKeys()
+        let keys: [NodeKey] = try nodeKeys(wallet)
         let accounts = try developmentAccounts(wallet)
         let (genesis, baseline): (Genesis, ChainBaseline) = try manifest.continuing(
             genesis(wallet, keys, accounts, timestampMilliseconds))
@@ -180,12 +182,12 @@ public struct Provision: Sendable {
         try ListedEntry.database(SidecarStore.fileName).remove(in: data)
     }
 
-    /// Fresh keys, the council's in ascending order of address: that is the council's own order,
-    /// so cn1 proposes first, then cn2, and so on.
-    private func nodeKeys() -> [NodeKey] {
-        let council = (0..<manifest.council).map { _ in NodeKey() }
-            .sorted { $0.publicKey.address < $1.publicKey.address }
-        return council + (0..<manifest.rangers).map { _ in NodeKey() }
+    private func keys(of wallet: HDWallet) throws(TestnetError) -> ProvisionKeys {
+        try ProvisionKeys(derivedFrom: manifest.derivesNodeKeys ? wallet : nil)
+    }
+
+    private func nodeKeys(_ wallet: HDWallet) throws(TestnetError) -> [NodeKey] {
+        try keys(of: wallet).nodeKeys(council: manifest.council, rangers: manifest.rangers)
     }
 
     private func developmentAccounts(_ wallet: HDWallet) throws(TestnetError) -> [AccountRecord] {

@@ -105,6 +105,16 @@ struct `A bundle` {
     }
 
     @Test
+    func `carries a run id, which changes what is signed but not block 0, and which contracts refuse`() throws {
+        let run: Genesis = Genesis(genesis, runID: .zero)
+        #expect(run.block().header == genesis.block().header && run.lastHash == genesis.hash)
+        #expect(run.identity != genesis.identity)
+        #expect(try Genesis(rlp: run.rlp).identity == run.identity)
+        #expect(throws: RLPError.self) { try Genesis(rlp: run.rlp, versionMax: ChainRules.featureListVersion) }
+        #expect(try Genesis(rlp: genesis.rlp, versionMax: ChainRules.featureListVersion).hash == genesis.hash)
+    }
+
+    @Test
     func `takes a genesis in one form only`() throws {
         let bytes = genesis.rlp
         for position in bytes.indices {

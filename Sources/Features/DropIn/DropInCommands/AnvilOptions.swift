@@ -199,14 +199,18 @@ struct AnvilOptions: ParsableArguments {
         let tool: EmulatedTool = EmulatedTool(rawValue: like.lowercased()) ?? .anvil
         plan.manifest.emulate(tool)
         let file: GenesisDocument? = try genesisFile.map(GenesisDocument.init(file:))
-        if let file { (plan.height, plan.coinbase) = try file.apply(to: &plan.manifest) }
-        plan.height = number ?? plan.height
+        let first: (number: Height?, coinbase: Address?, slot: UInt64?)? = try file?.apply(to: &plan.manifest)
+        plan.coinbase = first?.coinbase
+        plan.height = number ?? first?.number
         // A fork continues with the height and the time of its pinned block.
         if !fork.arguments.isEmpty { (plan.height, plan.manifest.timestamp) = (nil, nil) }
+        plan.manifest.continueSlots(from: first?.slot, at: plan.height ?? 0)
         if tool == .anvil { plan.manifest.earliestBlock = plan.height ?? 0 }
         try applyChainOptions(to: &plan.manifest)
         if !plan.manifest.isChosen(\.hardfork) { try file?.applyHardfork(to: &plan.manifest) }
         applyNodeOptions(to: &plan.manifest)
+        // An indexer that is kept across restarts refuses another block 0. That of a fork is the origin's.
+        plan.manifest.derivesNodeKeys = plan.manifest.timestamp != nil && fork.arguments.isEmpty
         return plan
     }
 

@@ -17,8 +17,9 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
     let origin: NodeOrigin? = node.origin as? NodeOrigin
     var result: NodeExtension = NodeExtension()
     guard let origin else {
+        let genesis: Genesis = node.chain.genesis
         result.methods = { _ in
-            (node.chain.genesis.pin == nil ? [] : [statusMethod(nil, node.chain.genesis)])
+            (genesis.pin == nil && genesis.runID == nil ? [] : [statusMethod(nil, genesis)])
                 + (node.settings.emulation.profile.forksOnAnyResetOptions ? [urlMethod(nil, node)] : [])
         }
         return result
@@ -34,12 +35,13 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
     return result
 }
 
-/// A chain with loaded blocks has it too, because its block 0 does not tell clients its genesis either.
+/// A chain with loaded blocks or a run id has it too, because its block 0 does not tell clients its genesis either.
 private func statusMethod(_ origin: NodeOrigin?, _ genesis: Genesis) -> RPCMethod {
     .reading(ForkAPI.status) { _ in
         var status: ForkStatus = .init()
         (status.origin, status.chainID) = (
-            origin?.name ?? "state file", origin?.pinned.chainID ?? genesis.rules.chainID
+            origin?.name ?? (genesis.pin == nil ? "none" : "state file"),
+            origin?.pinned.chainID ?? genesis.rules.chainID
         )
         (status.number, status.hash) = (
             origin?.pinned.pin.number ?? genesis.height, origin?.pinned.pin.hash ?? genesis.lastHash

@@ -1,5 +1,6 @@
 internal import Chain
 package import Configuration
+internal import Crypto
 internal import EthereumChain
 internal import JSON
 internal import Primitives
@@ -29,11 +30,17 @@ extension TestnetManifest {
         return warnings
     }
 
-    /// The genesis with the accounts and block hashes of the state file, and what a reset needs to undo that.
+    /// The genesis that the nodes get, and what a reset needs to undo a load.
     func continuing(_ genesis: Genesis) throws(TestnetError) -> (Genesis, ChainBaseline) {
         var baseline: ChainBaseline = baseline
         baseline.accounts = continuation.start.stateFile == nil ? nil : genesis.accounts
-        guard baseline.accounts != nil else { return (genesis, baseline) }
+        let loaded: Genesis = baseline.accounts == nil ? genesis : try addingStateFile(to: genesis)
+        // Two runs with the same keys sign the same heights, which must not count as equivocation.
+        return (Genesis(loaded, runID: derivesNodeKeys ? NodeKey().secret : nil), baseline)
+    }
+
+    /// The genesis with the accounts and block hashes of the state file.
+    private func addingStateFile(to genesis: Genesis) throws(TestnetError) -> Genesis {
         var accounts: [Address: GenesisAccount] = Dictionary(
             uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
         // These stay in ascending order, which saves sorting them again.
@@ -71,10 +78,9 @@ extension TestnetManifest {
             added[index].storage.removeAll { StoredKey.owner(of: $0.slot).map(own.contains) == false }
         }
         do {
-            let loaded: Genesis = try .init(
+            return try Genesis(
                 rules: genesis.rules, council: genesis.council, timestampMilliseconds: genesis.timestampMilliseconds,
                 gasLimit: genesis.gasLimit, baseFeePerGas: genesis.baseFeePerGas, accounts: added)
-            return (loaded, baseline)
         } catch { throw .operation("cannot load the state", reason: error.description) }
     }
 }
