@@ -15,6 +15,7 @@ from rpc.amsterdam_programs import FACTORY, creating, leaving, paying, random_tr
 from support.client import Client, block, mined, refusal, word
 from support.compiler import compile_code
 from support.constants import DEV0, DEV1, GWEI, KLAY
+from support.court_programs import ECHO
 from support.network import Network
 from support.paths import temporary_folder
 from support.ports import free_port
@@ -54,6 +55,13 @@ def encoded(access_list):
 
 def events(logs):
     return [(log["address"], log["topics"], log["data"]) for log in logs]
+
+
+def logs(frame):
+    """The logs of a result of callTracer, in the order of execution."""
+    inner = [logs(call) for call in frame.get("calls", [])] + [[]]
+    own = frame.get("logs", [])
+    return [log for place, part in enumerate(inner) for log in [one for one in own if int(one["position"], 16) == place] + part]
 
 
 class AmsterdamCase(unittest.TestCase):
@@ -170,11 +178,6 @@ class Amsterdam(AmsterdamCase):
         self.assertLessEqual(set(names), {row["opcode"] for row in totals})
 
     def test_a_call_trace_has_each_transfer_log_of_the_receipt(self):
-        def logs(frame):
-            inner = [logs(call) for call in frame.get("calls", [])] + [[]]
-            own = frame.get("logs", [])
-            return [log for place, part in enumerate(inner) for log in [one for one in own if int(one["position"], 16) == place] + part]
-
         reverting = self.install(7, "5f5ffd")
         # The payment to `reverting` leaves no log, and SELFDESTRUCT leaves one.
         code = paying(address(9)) + f"5f5f5f5f600173{reverting[2:]}5af1" + "33ff"
@@ -184,6 +187,21 @@ class Amsterdam(AmsterdamCase):
         self.assertEqual(events(logs(trace)), events(receipt["logs"]))
         printed = self.network.json("trace", receipt["transactionHash"])
         self.assertEqual(json.dumps(printed).lower().count(SYSTEM), 3)
+
+    def test_a_call_trace_has_the_events_and_transfers_of_a_native_contract(self):
+        found = next(contract for contract in self.rpc("council_contracts") if contract["name"] == "Court")
+        court, owner = Web3().eth.contract(abi=found["abi"]), to_checksum_address(DEV0)
+
+        def traced(function, *arguments, **fields):
+            receipt = self.send(to=found["address"], data=court.encode_abi(function, arguments), **fields)
+            trace = self.rpc("debug_traceTransaction", receipt["transactionHash"], {"tracer": "callTracer", "tracerConfig": {"withLog": True}})
+            self.assertEqual(events(logs(trace)), events(receipt["logs"]))
+            return receipt["logs"]
+
+        program = traced("deploy", 1, ECHO)[0]["topics"][1]
+        traced("claim", program, b"hi", 5, 0, b"no", [], 8, owner, value=hex(KLAY))
+        self.rpc("anvil_mine", "0x9", "0xa")
+        self.assertEqual({log["address"] for log in traced("finalize", 1)}, {SYSTEM, found["address"].lower()})
 
     def test_the_access_list_of_each_block_hashes_to_its_header(self):
         self.send(data="0x" + storing(0) + "600154" + paying(address(10)) + creating(leaving(5)) + leaving(9), value="0x1")
