@@ -51,7 +51,7 @@ class RepeatedStart(unittest.TestCase):
         genesis = block(first, 0)
         self.assertEqual(block(second, 0), genesis)
         for rpc, recipient in (first, DEV1), (second, STRANGER):
-            mined(rpc, rpc.pay(recipient))
+            mined(rpc, rpc.pay(to=recipient))
             self.assertEqual(block(rpc, 1)["parentHash"], genesis["hash"])
         ours, theirs = first_commit(first), first_commit(second)
         self.assertEqual((ours[0][:3], ours[1]), (theirs[0][:3], theirs[1]), "one validator, height and round")
