@@ -120,7 +120,7 @@ class Time(Council):
         self.assertEqual(self.steps(4, 0) + self.steps(1), [0, 0, 0, 0, 1])
 
     def test_automined_blocks_get_later_seconds(self):
-        times = [int(mined(self.rpc, self.rpc.pay())["blockTimestamp"], 16) for _ in range(5)]
+        times = [int(block(self.rpc, mined(self.rpc, self.rpc.pay())["blockNumber"])["timestamp"], 16) for _ in range(5)]
         self.assertEqual(times, sorted(set(times)))
 
     def test_a_time_increase_is_added_to_the_timestamp_interval(self):
