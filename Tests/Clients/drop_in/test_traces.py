@@ -360,10 +360,11 @@ class StateFiles(SharedNode):
         loaded = start(self.addCleanup, "--load-state", file)
         for request in [("trace_transaction", sent), ("trace_filter", {"fromBlock": "0x0"}), ("ots_getInternalOperations", sent)]:
             self.assertEqual(loaded(*request), self.rpc(*request))
-        error = {"code": -32000, "message": "historical state needed to replay block 1 is not available"}
+        height = self.rpc.head("number")
+        error = {"code": -32000, "message": f"historical state needed to replay block {height} is not available"}
         for request in [
             ("debug_traceTransaction", sent), ("debug_traceTransaction", sent, CALLS), ("trace_transactionOpcodeGas", sent),
-            ("trace_replayBlockTransactions", "0x1", ["trace"]),
+            ("trace_replayBlockTransactions", hex(height), ["trace"]),
         ]:
             self.assertEqual(loaded.answer(*request).get("error"), error)
         self.assertEqual(loaded("trace_replayBlockTransactions", "0x0", ["trace"]), [])
