@@ -53,7 +53,12 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             EthAPI.proof.description,
             .asking { arguments, writer throws(RPCError) in
-                try await context.at(arguments.blockOrHash(2)).proof(arguments, &writer)
+                let view: RPCContext = try await context.at(arguments.blockOrHash(2))
+                var outcome: Result<Void, RPCError> = .success(())
+                await writer.writeSteadily(despite: { context.chain.rollbacks }) { writer in
+                    outcome = Result { () throws(RPCError) in try view.proof(arguments, &writer) }
+                }
+                try outcome.get()
             }),
     ]
 }

@@ -180,7 +180,7 @@ package final class Dispatcher: Sendable {
                 try body(arguments(of: call, from: caller), &writer)
             }
         case .reading(let body):
-            await steadily(&writer) { writer in
+            await writer.writeSteadily(despite: rollbacks) { writer in
                 answer(call, to: &writer) { writer throws(RPCError) in
                     try body(arguments(of: call, from: caller), &writer)
                 }
@@ -195,27 +195,6 @@ package final class Dispatcher: Sendable {
             await answer([call], with: body, to: &writer)
         }
     }
-
-    /// While the chain goes back, blocks vanish under the eyes of whoever reads them. Then all is read again.
-    private func steadily(_ writer: inout JSONWriter, _ read: (inout JSONWriter) -> Void) async {
-        let start = writer.mark
-        let poll: Poll = Poll(every: Self.rollbackInterval, atMost: Self.rollbackTimeout)
-        while true {
-            let before = rollbacks()
-            if !before.isUnderWay {
-                read(&writer)
-                let after = rollbacks()
-                if after.count == before.count, !after.isUnderWay { return }
-            }
-            writer.rewind(to: start)
-            guard await poll.next() else { break }
-        }
-        read(&writer)
-    }
-
-    /// Going back takes milliseconds, and longer only where thousands of blocks go.
-    private static let rollbackTimeout = Duration.seconds(5)
-    private static let rollbackInterval = Duration.milliseconds(1)
 
     func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
 
