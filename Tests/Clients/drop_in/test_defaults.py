@@ -31,7 +31,7 @@ class Defaults(WithCache):
 
     def test_the_answers_are_anvils(self):
         self.assertEqual(self.answers(), {
-            "order": "cap", "witness header": str, "proof fits": False, "unknown bytes": {None},
+            "order": "tip", "witness header": str, "proof fits": False, "unknown bytes": {None},
             "unknown block": [-32000, -32001, -32001, -32001], "further accounts": [STRANGER], "pending": "0x1",
             "excess gas": -32000, "repeated percentile": -32602})
 
