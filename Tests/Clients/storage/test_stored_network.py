@@ -182,6 +182,19 @@ class EscrowRefunds(unittest.TestCase):
             self.assertEqual(network.clients[1]("ranger_getFaults"), [])
 
 
+class ForkOfArbitrum(unittest.TestCase):
+    """In block 13 of an offline fork, a transaction has logged the gas of a call of the warm ArbSys, with 19 for other opcodes."""
+
+    def test_the_block_replays_under_its_rules(self):
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("fork-arbitrum")
+            network.run("resync", "rn1")
+            network.nodes["rn1"].reach(14)
+            ranger = network.clients[1]
+            [receipt] = ranger("eth_getBlockReceipts", hex(13))
+            self.assertEqual((int(receipt["logs"][0]["data"], 16), ranger("ranger_getFaults")), (100 + 803 + 19, []))
+
+
 class ForkWithDeposits(unittest.TestCase):
     """An offline fork under Amsterdam has replayed block 1,000,000 in slot 11,000,000. Its two deposits mint 100 and 1 peb, and
     the first fails because it cannot pay its value."""
