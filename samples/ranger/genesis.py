@@ -40,8 +40,8 @@ FIRST_VALIDATOR_SLOT: int = 256
 FLAGS: set[str] = {"children", "councilVotes", "court", "development", "klaytnTransactions", "parameterVotes"}
 FEATURES: set[str] = {
     "blobs", "chainTree", "isolatedMessages", "overrides", "rewardTokens", "safeSlashing", "servicePartners", "stagedProofs"}
-# Older chains lack them. They change only native contracts and Klaytn's transaction types.
-OPTIONAL_FEATURES: set[str] = {"escrowRefunds", "exactHeaders", "roleRemoval"}
+# Older chains lack them. They change only native contracts, cheat codes and Klaytn's transaction types.
+OPTIONAL_FEATURES: set[str] = {"escrowRefunds", "exactHeaders", "intervalIncreases", "roleRemoval"}
 FIXED_FIELDS: dict[str, Any] = {
     "ommers_hash": hash_of([]), "difficulty": 0, "nonce": bytes(8), "withdrawals_root": EMPTY_ROOT,
     "requests_hash": sha256().digest(), "block_access_list_hash": None, "slot_number": None}

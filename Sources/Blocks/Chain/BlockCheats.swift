@@ -41,8 +41,11 @@ public struct BlockCheats: Hashable, Sendable {
     /// The earliest millisecond of the second that the block must have. Nil if the proposer's clock decides.
     ///
     /// - Parameter parent: The time of the previous height, in Unix milliseconds.
-    public func dueMilliseconds(after parent: UInt64) -> UInt64? {
+    public func dueMilliseconds(after parent: UInt64, under rules: ChainRules) -> UInt64? {
         var step = timestampInterval
+        if step != nil, rules.hasIntervalIncreases {
+            for case .timeIncrease(let seconds) in overrides.lazy.map(\.change) { step? &+= seconds }
+        }
         if case .mine(let seconds?, _)? = overrides.last?.change { step = seconds }
         guard let seconds = settings.timestamp ?? step.map({ parent / 1_000 &+ $0 }) else { return nil }
         return max(seconds &* 1_000, parent &+ 1)

@@ -14,6 +14,8 @@ extension FeatureEntry {
     package static let escrowRefunds: FeatureEntry = FeatureEntry(name: "escrowRefunds")
     /// The amendment with which an update of an account key removes the roles that it leaves out, as in Kaia 3.
     package static let roleRemoval: FeatureEntry = FeatureEntry(name: "roleRemoval")
+    /// The amendment with which a time increase also counts while a timestamp interval is set.
+    package static let intervalIncreases: FeatureEntry = FeatureEntry(name: "intervalIncreases")
     /// The option with which overrides can also set a beacon root or a very low gas limit, and impersonate signatures.
     package static let extendedOverrides: FeatureEntry = FeatureEntry(name: "extendedOverrides")
     /// The option with which the child of a block with the base fee 0 has the base fee 0, as in anvil.
@@ -26,6 +28,7 @@ extension ChainRules {
     package var hasIsolatedMessages: Bool { feature(named: FeatureEntry.isolatedMessages.name) != nil }
     package var hasEscrowRefunds: Bool { feature(named: FeatureEntry.escrowRefunds.name) != nil }
     package var hasRoleRemoval: Bool { feature(named: FeatureEntry.roleRemoval.name) != nil }
+    package var hasIntervalIncreases: Bool { feature(named: FeatureEntry.intervalIncreases.name) != nil }
     package var hasServicePartners: Bool { economy != nil && feature(named: FeatureEntry.servicePartners.name) != nil }
     package var keepsZeroBaseFee: Bool { feature(named: FeatureEntry.lastingZeroBaseFee.name) != nil }
     package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }

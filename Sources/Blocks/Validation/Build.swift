@@ -106,7 +106,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
         let (before, overridden) = (parentExtension.lastMilliseconds, cheats.settings)
         var request = request
         request.timestampMilliseconds =
-            parentExtension.clock.due(after: before) ?? cheats.dueMilliseconds(after: before)
+            parentExtension.clock.due(after: before) ?? cheats.dueMilliseconds(after: before, under: chain.rules)
             ?? max(request.timestampMilliseconds, before == .max ? .max : before + 1)
         (self.request, self.chain, self.cheats) = (request, chain, cheats)
         header = Header(

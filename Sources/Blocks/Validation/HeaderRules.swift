@@ -59,7 +59,7 @@ public func checkHeader(
     let council = chain.eras.recovery(beginningAt: header.number)?.council.hash ?? parentExtension.nextCouncilHash
     try require(.nextCouncil, blockExtension.councilHash, is: council)
     try checkCheats(blockExtension.cheats, after: parentExtension.cheats)
-    try checkTimestamp(of: blockExtension, after: parentExtension)
+    try checkTimestamp(of: blockExtension, after: parentExtension, under: chain.rules)
     let overridden = blockExtension.cheats.settings
     if let gasLimit = overridden.gasLimit {
         try require(.gasLimit, header.gasLimit, is: gasLimit)
@@ -87,12 +87,14 @@ public func checkHeader(
         found: "version \(next ?? chain.genesis.rules.version)")
 }
 
-private func checkTimestamp(of blockExtension: BlockExtension, after parent: BlockExtension) throws(BlockFault) {
+private func checkTimestamp(
+    of blockExtension: BlockExtension, after parent: BlockExtension, under rules: ChainRules
+) throws(BlockFault) {
     let (time, before) = (blockExtension.timestampMilliseconds, parent.lastMilliseconds)
     try require(.timestamp, time > before, expected: "later than \(before) ms", found: "\(time) ms")
     if let due = parent.clock.due(after: before) {
         try require(.timestamp, time, is: due)
-    } else if let due = blockExtension.cheats.dueMilliseconds(after: before) {
+    } else if let due = blockExtension.cheats.dueMilliseconds(after: before, under: rules) {
         try require(.timestamp, time / 1_000, is: due / 1_000)
     }
 }

@@ -7,6 +7,7 @@ extension ChainFeature {
         amendment(BlobRules.featureName) { $0.blobsProblem },
         amendment(FeatureEntry.escrowRefunds.name),
         amendment(FeatureEntry.exactHeaders.name),
+        amendment(FeatureEntry.intervalIncreases.name),
         amendment(FeatureEntry.isolatedMessages.name),
         amendment(FeatureEntry.overrides.name),
         .rewardTokens,

@@ -52,7 +52,7 @@ extension Node {
     func cheats(with overrides: [Override]) -> BlockCheats {
         var cheats = BlockCheats(overrides, after: tail.extension.cheats, clockOffset: clockOffset(after: overrides))
         // Later blocks continue from a timestamp that was set.
-        if let due = cheats.dueMilliseconds(after: headTime) {
+        if let due = cheats.dueMilliseconds(after: headTime, under: rules) {
             cheats.clockOffset = offset(reading: due &+ (cheats.run.map { $0.count * $0.step * 1_000 } ?? 0))
         }
         return cheats
@@ -107,7 +107,7 @@ extension Node {
         let cheats = block.extension.cheats
         if let due = clock.due(after: headTime) { return due }
         // Validation checks a timestamp that cheat codes have set.
-        guard cheats.dueMilliseconds(after: headTime) == nil else { return .max }
+        guard cheats.dueMilliseconds(after: headTime, under: rules) == nil else { return .max }
         let now = max(wallClock(offset: cheats.clockOffset), chainClock)
         let sum = now.addingReportingOverflow(UInt64(rules.timestampDriftMilliseconds))
         return sum.overflow ? .max : sum.partialValue
@@ -116,7 +116,9 @@ extension Node {
     /// The time of a block that is built now. Where the chain is ahead of this clock, its time passes at half speed, so
     /// that it neither stands still for contracts nor stays ahead for ever.
     func timestamp(ofBlockWith cheats: BlockCheats) -> UInt64 {
-        if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime) { return due }
+        if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime, under: rules) {
+            return due
+        }
         let step: UInt64 = needsLaterSecond(cheats) ? 1_000 - headTime % 1_000 : 1
         if clock.rhythm.waits, settings.timestampSpacing != .onDemand {
             // Each block needs a later millisecond, so the first of a second leaves the most room.

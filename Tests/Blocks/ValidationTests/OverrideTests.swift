@@ -86,6 +86,17 @@ import Validation
             chain.fault(of: Block(header: header, transactions: [], extension: blockExtension))?.rule == mutation.rule)
     }
 
+    @Test(arguments: [(true, 1_112), (false, 12)] as [(Bool, UInt64)])
+    func `time increases are added to an interval only with the amendment`(isAmended: Bool, step: UInt64) {
+        var rules = chain.rules
+        if isAmended { rules.features.append(.intervalIncreases) }
+        let changes: [Override.Change] = [
+            .timeIncrease(seconds: 100), .timestampInterval(seconds: 12), .timeIncrease(seconds: 1_000),
+        ]
+        let cheats = BlockCheats(changes.map { Override(id: 1, $0) }, after: BlockCheats(), clockOffset: 0)
+        #expect(cheats.dueMilliseconds(after: 5_000, under: rules) == (5 + step) * 1_000)
+    }
+
     @Test mutating func `a run pays the rewards of all its blocks, and BLOCKHASH knows them`() throws {
         let run = try chain.build(overriding: [.mine(step: 1, run: 1_000)])
         try chain.append(run)

@@ -137,6 +137,9 @@ class Time(Council):
         self.assertEqual(self.mine_time(), start + 5_000)
         rpc("evm_setTime", start + 9_000)
         self.assertEqual(self.mine_time(), start + 9_007)
+        with ThreadPoolExecutor(6) as pool:
+            list(pool.map(lambda _: Client(rpc.url)("evm_increaseTime", 1_000), range(6)))
+        self.assertEqual(self.mine_time(), start + 15_014)
 
     def test_a_revert_and_a_reset_keep_to_real_time_but_a_rollback_does_not(self):
         rpc, first = self.rpc, self.rpc.head("timestamp")

@@ -55,7 +55,7 @@ extension TestnetManifest {
         // It depends on the hardfork and on the origin, so it is among the `continuationEntries`.
         case BlobRules.featureName: false
         case FeatureEntry.exactHeaders.name where self.hardfork.needsExactHeaders: true
-        case FeatureEntry.overrides.name: isForDevelopment
+        case FeatureEntry.overrides.name, FeatureEntry.intervalIncreases.name: isForDevelopment
         // A parent needs it too, or it could not accept a child that has it.
         case FeatureEntry.roleRemoval.name: (self.klaytnTransactions || self.children) && pinned?.keepsRoles != true
         // The others do not concern a chain that stands alone and has no economy.

@@ -94,8 +94,8 @@ extension SimulatedNetwork {
         }
         .filter { $0.name != FeatureEntry.servicePartners.name || root == nil && features.contains(.economy) }
         .filter { $0.name != BlobRules.featureName && $0.name != FeatureEntry.exactHeaders.name }
-        // No simulated account has roles.
-        .filter { $0.name != FeatureEntry.roleRemoval.name }
+        // No simulated account has roles, and no simulated tree has a timestamp interval.
+        .filter { $0.name != FeatureEntry.roleRemoval.name && $0.name != FeatureEntry.intervalIncreases.name }
         .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
         return rules
     }

@@ -44,17 +44,14 @@ func blockCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         "Makes each block's timestamp this many seconds later than its parent's.",
         [.required("seconds", .count)]
     ) { arguments throws(RPCError) in
-        let change: Override.Change = .timestampInterval(seconds: try arguments.read(0, looseQuantity))
-        try await context.apply(context.addingSteppedTimestamp(to: [change]))
+        try await context.apply(.timestampInterval(seconds: arguments.read(0, looseQuantity)))
     }
     let remove = RPCMethod(
         CheatCodeMethod.anvil_removeBlockTimestampInterval,
         "Lets timestamps follow the clock again, and returns whether an interval was set.", result: "true or false",
         .asking { _, writer throws(RPCError) in
             let wasSet = await context.cheatCodes.overrides?.clock().timestampInterval != nil
-            if wasSet {
-                try await context.apply(context.addingSteppedTimestamp(to: [.timestampInterval(seconds: nil)]))
-            }
+            if wasSet { try await context.apply(.timestampInterval(seconds: nil)) }
             writer.bool(wasSet)
         })
     return table + [remove]

@@ -46,7 +46,8 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
                 if let usual = context.dialect(of: method.name).miningStep {
                     step = step ?? usual
                 } else if let seconds {
-                    first = try await context.addingSteppedTimestamp(to: [.timeIncrease(seconds: seconds)])
+                    first = [.timeIncrease(seconds: seconds)]
+                    try context.check(first)
                     let interval: UInt64 = await context.cheatCodes.overrides?.clock().timestampInterval ?? 0
                     step = seconds + interval
                 }

@@ -81,8 +81,7 @@ extension DevelopmentChain {
             try await apply(.timeIncrease(seconds: sum))
         } else if sum > 0 {
             let starts: StrideTo<UInt64> = stride(from: 0, to: sum, by: Int(Override.secondsMax))
-            let increases: [Override.Change] = starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) }
-            try await apply(addingSteppedTimestamp(to: increases))
+            try await apply(starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) })
         }
         return try await clockOffset() / 1_000
     }
@@ -127,30 +126,5 @@ extension DevelopmentChain {
         guard let block = try blocks.block(at: request.height) else { throw .headerNotFound }
         request.restoring.removeAll { if case .clockOffset = $0 { true } else { false } }
         request.restoring.insert(try clockChange(to: block.block.header.timestamp), at: 0)
-    }
-
-    /// The chain's rules ignore the clock while a timestamp interval is set. So this appends the timestamp that
-    /// includes the pending time increases, unless the client has set one.
-    func addingSteppedTimestamp(to changes: [Override.Change]) async throws(RPCError) -> [Override.Change] {
-        try check(changes)
-        guard let service = cheatCodes.overrides else { return changes }
-        let before: UInt64? = await service.clock().timestampInterval
-        var after: UInt64? = before
-        for case .timestampInterval(let seconds) in changes { after = seconds }
-        let isTimestampSet: Bool = try overridden(above: chain.headHeight).timestamp != nil
-        guard after != nil || isTimestampSet else { return changes }
-        let work: PendingWork = await service.pendingWork()
-        let latest: UInt64 = try head().header.timestamp
-        func stepped(_ changes: [Override.Change], by interval: UInt64?) -> UInt64? {
-            var increase: UInt64 = 0
-            for case .timeIncrease(let seconds) in changes { increase += seconds }
-            return increase == 0 ? nil : latest + (interval ?? 0) + increase
-        }
-        var pending: UInt64?
-        for case .timestamp(let seconds) in work.changes { pending = seconds }
-        guard pending == nil || pending == stepped(work.changes, by: before),
-            let timestamp = stepped(work.changes + changes, by: after)
-        else { return changes }
-        return changes + [.timestamp(seconds: timestamp)]
     }
 }
