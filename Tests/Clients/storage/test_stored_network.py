@@ -182,6 +182,19 @@ class EscrowRefunds(unittest.TestCase):
             self.assertEqual(network.clients[1]("ranger_getFaults"), [])
 
 
+class IntervalIncreases(unittest.TestCase):
+    """With a timestamp interval of 10 seconds, block 2 has applied a time increase of 1,000."""
+
+    def test_the_block_replays_under_the_amendment(self):
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("interval-increases")
+            network.run("resync", "rn1")
+            network.nodes["rn1"].reach(2)
+            ranger = network.clients[1]
+            first, second = (int(block(ranger, number)["timestamp"], 16) for number in (1, 2))
+            self.assertEqual((second - first, ranger("ranger_getFaults")), (1_010, []))
+
+
 class ForkOfArbitrum(unittest.TestCase):
     """In block 13 of an offline fork, a transaction has logged the gas of a call of the warm ArbSys, with 19 for other opcodes."""
 
