@@ -161,7 +161,7 @@ extension LaggingView {
         let isRange: Bool = call.traits.anchor == .range
         let isUnderstood: Bool =
             isRange
-            ? range(of: call) != nil || call[0]?["blockHash"].map(Self.isHash) == true
+            ? range(of: call) != nil || (call.traits.content == .logs && call[0]?["blockHash"].map(Self.isHash) == true)
             : Self.blockHash(of: call) != nil || Self.blocks(of: call).allSatisfy { height(of: $0) != nil }
         guard isUnderstood else { return .answer(.failure(.invalidParameters("invalid block or block range"))) }
         if let last = Self.comparedBlock(of: call), !Self.isHash(last) {
