@@ -126,7 +126,8 @@ public struct ToolProfile: Sendable {
 
     public static let anvil: ToolProfile = {
         var tool: ToolProfile = developmentNode
-        (tool.clientVersionPrefix, tool.errors) = ("anvil/v\(anvilRelease)/", .anvil)
+        tool.clientVersionPrefix = "anvil/v\(anvilRelease)/"
+        tool.errors = .anvil
         (tool.hasGenesisContracts, tool.sharesTimestamps, tool.slotsPerEpoch) = (true, true, 32)
         (tool.refusesLowFeeCap, tool.defaultGas) = (.always, .estimateOrBlockLimit)
         (tool.skipsCallChecks, tool.signsToBytes, tool.tracesUnknownHashes) = (true, true, true)
