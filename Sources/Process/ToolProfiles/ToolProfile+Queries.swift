@@ -66,7 +66,7 @@ extension ToolProfile {
     /// Whether a proof of the latest state includes the cheat codes that no block has applied yet.
     package var provesCheatCodes: Bool { tool == .anvil }
     /// Whether the proof of an absent account has the hashes of empty code and storage, instead of zeros.
-    package var provesAbsenceWithEmptyHashes: Bool { tool == .kaia }
+    package var provesAbsenceWithEmptyHashes: Bool { tool != .anvil }
     /// Whether eth_getStorageValues accepts a request that names accounts but no slots.
     package var takesEmptySlotLists: Bool { tool == .anvil }
 

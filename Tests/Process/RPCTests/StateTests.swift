@@ -106,14 +106,17 @@ import Trie
                 if let value {
                     #expect(value == told.rlp)
                 } else {
-                    #expect(told.rlp == AccountLeaf(nonce: 0, balance: 0, storageRoot: .zero, codeHash: .zero).rlp)
+                    #expect(
+                        told.rlp
+                            == AccountLeaf(
+                                nonce: 0, balance: 0, storageRoot: MerkleTrie.emptyRoot, codeHash: Account.emptyCodeHash
+                            ).rlp)
                 }
                 let slots = try #require(try proof.member("storageProof").array)
                 #expect(slots.map { $0["key"]?.string } == ["0x1", full, "0x2"])
                 for (slot, number) in zip(slots, [1, 7, 2] as [UInt256]) {
                     let stored = try MerkleTrie.verify(
-                        proof: Self.nodes(slot, "proof"), of: keccak256(number.hash).bytes,
-                        root: value == nil ? MerkleTrie.emptyRoot : told.storageRoot)
+                        proof: Self.nodes(slot, "proof"), of: keccak256(number.hash).bytes, root: told.storageRoot)
                     var encoder = RLPEncoder()
                     encoder.append(try slot.quantity("value"))
                     #expect(try slot.quantity("value").isZero ? stored == nil : stored == encoder.bytes)
