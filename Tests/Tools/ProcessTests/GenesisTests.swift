@@ -93,8 +93,8 @@ extension Processes {
             let prepared = try await NodeProgram.run("prepare", "--manifest", file, "--dir", place.path)
             try #require(prepared.succeeded, "\(prepared.testDescription)")
             let genesis = try String(contentsOfFile: place.genesisPath, encoding: .utf8)
-            let earlier = genesis.replacing(#/"(overrides|recoveryKey)"\s*:\s*\{[^}]*\},?/#, with: "").replacing(
-                #/"(fixedBaseFee|councilVotes|parameterVotes|development)"\s*:\s*true,?/#, with: "")
+            let earlier = genesis.replacing(#/"(intervalIncreases|overrides|recoveryKey)"\s*:\s*\{[^}]*\},?/#, with: "")
+                .replacing(#/"(fixedBaseFee|councilVotes|parameterVotes|development)"\s*:\s*true,?/#, with: "")
             try #require(earlier != genesis)
             try earlier.write(toFile: place.genesisPath, atomically: true, encoding: .utf8)
         }
