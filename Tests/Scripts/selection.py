@@ -40,10 +40,10 @@ class PlanTests(unittest.TestCase):
         self.assertEqual(divide(parts, 2), [["d"], ["a", "b", "c"]])
 
     def test_more_and_a_share_fit_into_the_time_of_ci(self):
-        """On two cores. CI has 5,400 s, a build takes up to 900, and a slow machine needs 1.6 times the recorded durations."""
+        """On two cores. CI has 5,400 s, the builds and the default run take up to 1,300, and a slow machine needs 1.6 times the recorded durations."""
         timed = [part for part in self.quick.more() if part.lane is Lane.TIMED]
         seconds = sum((part.cost or UNKNOWN).seconds * (1 if part.is_large else part.load / 2) for part in timed)
-        self.assertLessEqual(seconds, 2_500, 'give long parts `tier = "all"`')
+        self.assertLessEqual(seconds, 2_300, 'give long parts `tier = "all"`')
         for share in self.quick.shares():
             self.assertLessEqual(sum(part.cost.seconds for part in self.quick.parts_of(share) if part.cost), seconds / 3)
 

@@ -18,7 +18,7 @@ from swift_parts import STEPS, is_swift
 # In a command, until the part's Python is known.
 PYTHON: str = "{python}"
 # CI runs one of so many shares of the parts that only `all` has.
-SHARES: int = 16
+SHARES: int = 18
 # The test tools that `all` builds with optimization.
 OPTIMIZED_TOOLS: list[str] = ["conformance", "wasm-trial"]
 
