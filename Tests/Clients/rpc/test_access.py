@@ -30,7 +30,7 @@ CONTROLS = re.compile(
     r"|(debug_(setHead|clearTxpool)|council_(announceChallenger|followParent)|governance_vote|istanbul_(propose|discard))$"
 )
 READS = re.compile(
-    r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime)|metadata|nodeInfo)$"
+    r"(anvil|hardhat)_(get(Automine|GenesisTime|IntervalMining|LastBlockWallTime|MiningPaused)|metadata|nodeInfo)$"
     r"|anvil_getBlob(ByHash|sByTransactionHash)$|personal_(ecRecover|listAccounts)$"
     r"|testnet_(clockSkew|conflicts|dryRun|explain|injection\w+|listFaults|network|snapshotContent|timings|wait|waitForEvent)$"
     r"|testnet_selectTransactions$"
