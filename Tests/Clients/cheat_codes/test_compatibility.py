@@ -9,6 +9,7 @@ import time
 import unittest
 import urllib.request
 
+from support import anvil_names
 from support.anvil import ONE_NODE, start_anvil
 from support.bytecode import REVERTER
 from support.client import DEADLINE, Client, mined, wait_until
@@ -44,7 +45,8 @@ class Tables(unittest.TestCase):
     def test_every_option_is_treated_as_listed(self):
         declared = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", run("anvil", "--help").stdout, re.MULTILINE))
         mentioned = set(re.findall(r"--[\w-]+", run("anvil", "--help").stdout))
-        supported, ignored = first_column("Supported option"), first_column("Ignored option")
+        supported = anvil_names.OPTIONS + first_column("Option that differs")
+        ignored = first_column("Ignored option")
         self.assertLessEqual(set(supported), mentioned)
         own = {"--validators", "--rangers", "--like", "--offline", "--fork-cache", "--fork-as-ethereum", "--fork-allow-gas-difference", "--help", "--version"}
         self.assertLessEqual(declared - own, {option.split()[0] for option in supported + ignored})
@@ -61,7 +63,7 @@ class Tables(unittest.TestCase):
 
     def test_every_method_is_treated_as_listed(self):
         _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE)
-        supported = {prefix + name for prefixes, names in rows("Prefix") for prefix in prefixes for name in names}
+        supported = anvil_names.METHODS
         existing = {method["name"] for method in rpc("rpc.discover")["methods"]}
         self.assertGreater(len(supported), 170)
         self.assertEqual(supported - existing, set())

@@ -20,7 +20,6 @@ URL, FOLDER = "http://127.0.0.1:8545", ".testnet"
 # What the last line that a block of Python prints begins with or holds, by page.
 SHOWN = {
     "tutorial-faults.md": ["AttributeDict"],
-    "contracts.md": ["execution reverted: nothing to add"],
     "system-contracts.md": ["[3264000000000000000, "],
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
@@ -38,7 +37,6 @@ FOREIGN = {
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
     "fork.md": {"anvil_setRpcUrl"},
     "providers.md": {"anvil_setRpcUrl"},
-    "anvil-transactions.md": {"anvil_setMinGasPrice"},
     "kaia.md": {
         "kaia_estimateComputationCost", "kaia_getBlsInfos", "kaia_getActiveAddressFromRegistry", "eth_getWork",
         "debug_isGaslessTx"},

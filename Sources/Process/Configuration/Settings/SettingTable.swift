@@ -394,7 +394,7 @@ public final class SettingTable: Sendable {
 
     public let coalescingWindow: NodeSetting<Duration?> = .init(
         "coalescingWindow", .optional(.duration), default: nil, traits: [.needsCheatCodes],
-        #"If `like` is `"anvil"`: how long automine [waits for more transactions](anvil-transactions.md#automine)"#)
+        #"If `like` is `"anvil"`: how long automine [waits for more transactions](compatibility.md#automine)"#)
 
     public let pruneHistory: NodeSetting<UInt64?> = .init(
         "pruneHistory", .optional(.integer(in: HistoryLimit.range)), default: nil,
