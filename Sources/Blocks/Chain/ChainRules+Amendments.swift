@@ -8,7 +8,7 @@ extension FeatureEntry {
     package static let overrides = FeatureEntry(name: "overrides")
     /// The amendment with which a cross-chain message runs like a transaction of its own, and cannot block its lane.
     package static let isolatedMessages: FeatureEntry = FeatureEntry(name: "isolatedMessages")
-    /// The amendment with which the council approves services whose rewards are not capped by their fees (partners.md).
+    /// The amendment with which the council approves services whose rewards are not capped by their fees (economy.md).
     package static let servicePartners: FeatureEntry = FeatureEntry(name: "servicePartners")
     /// The amendment with which a forced exit refunds the KLAY that a bridge had in transit to its sender.
     package static let escrowRefunds: FeatureEntry = FeatureEntry(name: "escrowRefunds")

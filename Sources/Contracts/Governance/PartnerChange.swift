@@ -1,7 +1,7 @@
 package import Chain
 public import Primitives
 
-/// A proposal to approve or remove a service partner (partners.md).
+/// A proposal to approve or remove a service partner (economy.md).
 public enum PartnerChange: Hashable, Sendable {
     /// A payee of zero stands for the account that the service's registration names.
     case add(Address, payee: Address)

@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// The sidecars of blob transactions, in an SQLite file that the first write creates. Any thread may use it.
 ///
-/// The node decides what is kept (blob-rules.md), and the reader of a sidecar checks it against its digests.
+/// The node decides what is kept (blobs.md), and the reader of a sidecar checks it against its digests.
 package final class SidecarStore: Sendable {
     private static let version: Int = 1
     private static let hashesMax: Int = 1_024

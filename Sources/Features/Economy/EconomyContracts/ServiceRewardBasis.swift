@@ -2,7 +2,7 @@ import ABI
 package import Chain
 package import Primitives
 
-/// The rule that has determined a service's reward (partners.md).
+/// The rule that has determined a service's reward (economy.md).
 package enum ServiceRewardBasis: String, CaseIterable, Sendable {
     /// A partner's share of what the other services have left.
     case partner

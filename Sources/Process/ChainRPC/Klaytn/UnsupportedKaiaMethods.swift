@@ -1,6 +1,6 @@
 import RPCServer
 
-/// The methods of Kaia's API that a node may lack, and why (docs/reference/kaia.md). The first match counts.
+/// The methods of Kaia's API that a node may lack, and why (docs/features/klaytn.md). The first match counts.
 let unsupportedKaiaMethods: [UnsupportedMethods] = chainRefusals + governanceRefusals + debugRefusals + operatorRefusals
 
 /// Both arguments are separated by white space, and each name is refused in each namespace.
