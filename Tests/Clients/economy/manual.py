@@ -21,7 +21,7 @@ URL, FOLDER = "http://127.0.0.1:8545", ".testnet"
 SHOWN = {
     "tutorial-faults.md": ["AttributeDict"],
     "system-contracts.md": ["[3264000000000000000, "],
-    "database.md": ["0x"],
+    "configuration.md": ["0x"],
     "economy.md": ["500000000000000000000"],
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
     "cheat-codes.md": ["0 KLAY after the revert"],
@@ -29,7 +29,7 @@ SHOWN = {
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 # Their Python needs a new network of its own, on which the transcripts run it.
-TRANSCRIBED = ("partners.md", "blobs.md", "double-spend.md")
+TRANSCRIBED = ("blobs.md", "double-spend.md")
 # Methods of other servers, of other kinds of networks and of examples, by the page that names them.
 FOREIGN = {
     "contributing.md": {"council_lag"},
@@ -37,9 +37,6 @@ FOREIGN = {
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
     "fork.md": {"anvil_setRpcUrl"},
     "providers.md": {"anvil_setRpcUrl"},
-    "kaia.md": {
-        "kaia_estimateComputationCost", "kaia_getBlsInfos", "kaia_getActiveAddressFromRegistry", "eth_getWork",
-        "debug_isGaslessTx"},
 }
 # It also names absent methods. cheat_codes/test_compatibility.py checks its tables.
 COMPARISON = "compatibility.md"

@@ -230,7 +230,7 @@ public final class SettingTable: Sendable {
 
     public let blobSchedule: NetworkSetting<BlobSchedule?> = .init(
         "blobSchedule", .optional(BlobSchedule.format), default: nil, shownAs: "that of the hardfork",
-        "The [blob schedule](blob-rules.md#schedules) of a chain that has blobs",
+        "The [blob schedule](../guides/blobs.md#schedules) of a chain that has blobs",
         fixed: {
             guard let actual = $1.rules.blobs?.schedule else {
                 return ($0.blobSchedule == nil || $0.blobRules == nil, "no blobs")
@@ -398,7 +398,7 @@ public final class SettingTable: Sendable {
 
     public let pruneHistory: NodeSetting<UInt64?> = .init(
         "pruneHistory", .optional(.integer(in: HistoryLimit.range)), default: nil,
-        "Keep the state of only this many [recent blocks](database.md#limit-the-history)",
+        "Keep the state of only this many [recent blocks](#limit-the-history)",
         option: .init(
             "prune-history", value: "blocks", implies: "\(HistoryLimit.usual)",
             help: "Keep the state of only this many recent blocks. Off unless given."))
@@ -426,7 +426,7 @@ public final class SettingTable: Sendable {
 
     public let rulesChange: NodeSetting<RulesChange?> = .init(
         "rulesChange", .optional(.rulesChange), default: nil, traits: [.rootOnly],
-        "Schedules [newer chain rules](upgrading.md#upgrade-the-chain-rules)")
+        "Schedules [newer chain rules](../guides/networks.md#upgrade-the-chain-rules)")
 
     public let limits: NodeSetting<[NodeLimit: UInt64]> = .init(
         "limits", NodeLimit.format, default: [:],
