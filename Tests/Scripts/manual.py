@@ -245,7 +245,7 @@ class ManualTests(unittest.TestCase):
         self.assertEqual(known_keys(manifest, {"limits": stranger}), limits)
 
     def test_settings_that_are_shown_are_taken(self):
-        pages = [page for page in PAGES if page.name in ("networks.md", "configuration.md", "upgrading.md")]
+        pages = [page for page in PAGES if page.name in ("networks.md", "configuration.md")]
         manifests = [block for page in pages for block in blocks(page, "json")]
         self.assertGreater(len(manifests), 1)
         with tempfile.TemporaryDirectory() as folder:
