@@ -13,7 +13,6 @@ from support.network import Network
 from support.paths import REPOSITORY
 
 MANUAL = (REPOSITORY / "docs/guides/custom-faults.md").read_text("utf-8")
-REFERENCE = (REPOSITORY / "docs/reference/fault-files.md").read_text("utf-8")
 _, THEFT, RULES = (json.loads(text) for text in re.findall(r"```json\n(.*?)```", MANUAL, re.S))
 
 
@@ -43,7 +42,7 @@ class Edits(Case):
     def test_every_block_rule_has_a_fault_or_a_reason(self):
         source = (REPOSITORY / "Sources/Blocks/Validation/BlockRule.swift").read_text("utf-8").split("\n}")[0]
         rules = set(", ".join(re.findall(r"^ +case (.*)", source, re.M)).split(", "))
-        broken = set(re.findall(r"^\| `(\w+)`", REFERENCE.split("| Rule | Why |")[1].split("##")[0], re.M))
+        broken = set(re.findall(r"^\| `(\w+)`", MANUAL.split("| Rule | Why |")[1].split("##")[0], re.M))
         amsterdam = self.enterContext(Network(validators=1, rangers=0, hardfork="amsterdam")).clients[0]
         for node, name in [(self.cn1, name) for name in OSAKA_FAULTS] + [(amsterdam, name) for name in FAULT_FILES]:
             fault = FAULT_FILES[name]

@@ -1,6 +1,6 @@
 import Primitives
 
-/// What a fault file may expand to in all. The reader spends it before it expands a value (fault-files.md).
+/// What a fault file may expand to in all. The reader spends it before it expands a value (custom-faults.md).
 struct FaultBudget {
     enum Resource: CaseIterable {
         /// Of code, inputs and signed transactions, with their repetitions and copies.
