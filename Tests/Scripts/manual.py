@@ -38,7 +38,7 @@ SPECIFICATION = REPOSITORY / "docs/reference/specification.md"
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", ".build/scripts/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
-PAGES_FOR_BUILDERS = ("README.md", "changing-consensus.md", "contributing.md", "measurements.md")
+PAGES_FOR_BUILDERS = ("README.md", "simulation.md", "contributing.md", "measurements.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 # A page that a comment or a message of the program names by its path.
@@ -263,7 +263,7 @@ class ManualTests(unittest.TestCase):
         self.assertEqual({str(version) for version in range(first, last + 1)}, listed)
 
     def test_the_scenario_that_is_shown_is_green(self):
-        (scenario,) = blocks(REPOSITORY / "docs/guides/lab.md", "json")
+        scenario, *_ = blocks(REPOSITORY / "docs/guides/lab.md", "json")
         with tempfile.TemporaryDirectory() as folder:
             file = pathlib.Path(folder, json.loads(scenario)["name"] + ".json")
             file.write_text(scenario, encoding="utf-8")

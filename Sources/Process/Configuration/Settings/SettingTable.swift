@@ -52,7 +52,7 @@ public final class SettingTable: Sendable {
 
     public let regions: NodeSetting<[String]> = .init(
         "regions", Geography.regionsFormat, default: [],
-        "The [regions](../guides/studies.md#place-nodes-in-regions) that validators take in turn, and so do rangers",
+        "The [regions](../guides/lab.md#place-nodes-in-regions) that validators take in turn, and so do rangers",
         option: .init(
             "regions", value: "names",
             help: "Spread the nodes over regions, such as virginia,london,tokyo, with their latencies."),
