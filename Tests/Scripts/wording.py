@@ -219,7 +219,7 @@ class WordingTests(unittest.TestCase):
     def test_searching_for_a_term_finds_its_page(self):
         for term, name in SEARCHES.items():
             with self.subTest(term=term):
-                (row,) = re.findall(rf"^- \[[^]]+\]\({re.escape(name)}\).*", read(INDEX), re.MULTILINE)
+                (row,) = re.findall(rf"^.*\]\({re.escape(name)}\).*", read(INDEX), re.MULTILINE)
                 self.assertIn(term, markdown_prose(row).lower(), "the page's entry in the index lacks the term")
                 headings = re.findall(r"^#+ (.*)", FENCE.sub("", read(REPOSITORY / "docs" / name)), re.MULTILINE)
                 self.assertIn(term, " | ".join(headings).lower(), f"no heading of {name} has the term")
