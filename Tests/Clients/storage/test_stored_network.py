@@ -194,6 +194,36 @@ class IntervalIncreases(unittest.TestCase):
             first, second = (int(block(ranger, number)["timestamp"], 16) for number in (1, 2))
             self.assertEqual((second - first, ranger("ranger_getFaults")), (1_010, []))
 
+    def test_a_chain_without_the_amendment_refuses_what_it_would_ignore(self):
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("role-removal")
+            rpc = network.clients[0]
+
+            def step(*call):
+                """The seconds from the head to the block that follows the call."""
+                before = rpc.head("timestamp")
+                rpc(*call)
+                rpc("evm_mine")
+                return rpc.head("timestamp") - before
+
+            rpc("evm_setAutomine", False)
+            rpc("evm_setIntervalMining", 0)
+            rpc("evm_increaseTime", 1_000)
+            self.assertEqual(rpc.error_code("anvil_setBlockTimestampInterval", 10), -32000)
+            self.assertGreaterEqual(step("eth_chainId"), 1_000)
+            self.assertEqual(step("anvil_setBlockTimestampInterval", 10), 10)
+
+            height = rpc.head("number")
+            for call in ("evm_increaseTime", 1_000), ("anvil_increaseTime", 1), ("anvil_mine", 2, 1_000):
+                self.assertEqual(rpc.error_code(*call), -32000, call)
+            self.assertEqual((rpc.head("number"), step("evm_increaseTime", 0)), (height, 10))
+            for method, expected in ("evm_setTime", 1_010), ("evm_setNextBlockTimestamp", 1_000):
+                self.assertEqual(step(method, rpc.head("timestamp") + 1_000), expected, method)
+            dump = {"accounts": {}, "block": {"timestamp": rpc.head("timestamp") + 1_000}}
+            self.assertEqual(step("anvil_loadState", "0x" + json.dumps(dump).encode().hex()), 1_010)
+            rpc("anvil_removeBlockTimestampInterval")
+            self.assertGreaterEqual(step("evm_increaseTime", 1_000), 1_000)
+
 
 class ForkOfArbitrum(unittest.TestCase):
     """In block 13 of an offline fork, a transaction has logged the gas of a call of the warm ArbSys, with 19 for other opcodes."""

@@ -44,7 +44,7 @@ func blockCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
         "Makes each block's timestamp this many seconds later than its parent's.",
         [.required("seconds", .count)]
     ) { arguments throws(RPCError) in
-        try await context.apply(.timestampInterval(seconds: arguments.read(0, looseQuantity)))
+        try await context.setTimestampInterval(arguments.read(0, looseQuantity))
     }
     let remove = RPCMethod(
         CheatCodeMethod.anvil_removeBlockTimestampInterval,

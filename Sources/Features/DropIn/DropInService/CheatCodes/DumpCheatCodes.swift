@@ -68,7 +68,9 @@ extension DevelopmentChain {
             try await mine(1, after: time.map { [$0] } ?? [])
         }
         try await apply(changes)
-        if let timestamp = dump.environment?.timestamp, case let now = try await currentTime(), timestamp > now {
+        if let timestamp = dump.environment?.timestamp, case let now = try await currentTime(), timestamp > now,
+            try await !continueInterval(from: timestamp)
+        {
             try await apply(.timeIncrease(seconds: timestamp - now))
         }
         if dump.height == nil, cheatCodes.tool.restartsClockOnLoad, cheatCodes.overrides != nil,

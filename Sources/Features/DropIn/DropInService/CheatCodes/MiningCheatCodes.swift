@@ -48,6 +48,7 @@ private func mineMethods(_ context: DevelopmentChain) -> [RPCMethod] {
                 } else if let seconds {
                     first = [.timeIncrease(seconds: seconds)]
                     try context.check(first)
+                    try await context.requireEffectiveIncrease(by: seconds)
                     let interval: UInt64 = await context.cheatCodes.overrides?.clock().timestampInterval ?? 0
                     step = seconds + interval
                 }

@@ -1,3 +1,4 @@
+import Calls
 import Chain
 import DebugRPC
 import EthRPC
@@ -8,6 +9,7 @@ import NodeAPI
 import Primitives
 import RPCServer
 import ToolProfiles
+import Validation
 
 /// The cheat codes that move the chain's clock.
 func timeCheatCodes(_ context: DevelopmentChain) -> [RPCMethod] {
@@ -70,12 +72,50 @@ extension DevelopmentChain {
         return Int64(clamping: try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
     }
 
+    /// Whether the chain's rules let a timestamp interval decide alone, so that a time increase in the block is lost.
+    private var intervalIgnoresIncreases: Bool {
+        guard case .own(let spec) = profile.rules else { return false }
+        return !spec.rules.hasIntervalIncreases
+    }
+
+    /// Throws if the next block would ignore this time increase.
+    func requireEffectiveIncrease(by seconds: UInt64) async throws(RPCError) {
+        guard seconds > 0, intervalIgnoresIncreases, await cheatCodes.overrides?.clock().timestampInterval != nil
+        else { return }
+        throw .server(
+            "this chain was created without intervalIncreases, so it cannot increase the time while a timestamp "
+                + "interval is set: use evm_setNextBlockTimestamp, or anvil_removeBlockTimestampInterval first")
+    }
+
+    func setTimestampInterval(_ seconds: UInt64) async throws(RPCError) {
+        if intervalIgnoresIncreases {
+            let pending: [Override] = try reading { () throws(ChainReadError) in
+                try chain.overrides(above: chain.headHeight)
+            }
+            let hasIncrease: Bool = pending.contains { if case .timeIncrease(1...) = $0.change { true } else { false } }
+            guard !hasIncrease || OverriddenSettings(pending).timestamp != nil else {
+                throw .server(
+                    "this chain was created without intervalIncreases, so a timestamp interval would cancel the "
+                        + "pending time increase: mine a block first")
+            }
+        }
+        try await apply(.timestampInterval(seconds: seconds))
+    }
+
+    /// Makes the next block follow `seconds` by the timestamp interval, on every chain. Returns false if none is set.
+    func continueInterval(from seconds: UInt64) async throws(RPCError) -> Bool {
+        guard let interval = await cheatCodes.overrides?.clock().timestampInterval else { return false }
+        try await apply(.timestamp(seconds: seconds + interval))
+        return true
+    }
+
     /// Returns the total offset from the nodes' clocks, in seconds.
     fileprivate func increaseTime(by seconds: UInt64) async throws(RPCError) -> Int64 {
         let (sum, overflow) = seconds.addingReportingOverflow(cheatCodes.overrides == nil ? try secondsAhead() : 0)
         guard !overflow, try await sum <= Override.timestampMax - min(currentTime(), Override.timestampMax) else {
             throw .server("the time offset is too large")
         }
+        try await requireEffectiveIncrease(by: seconds)
         // Frameworks pass 0 to read the offset.
         if cheatCodes.overrides == nil {
             try await apply(.timeIncrease(seconds: sum))
@@ -91,10 +131,7 @@ extension DevelopmentChain {
         // A larger time is in milliseconds, as Ganache takes it.
         let (wanted, now) = (time > Override.timestampMax ? time / 1_000 : time, try await currentTime())
         let latest: UInt64 = try head().header.timestamp
-        if wanted >= latest, let interval = await cheatCodes.overrides?.clock().timestampInterval {
-            try await apply(.timestamp(seconds: wanted + interval))
-            return wanted - min(wanted, now)
-        }
+        if wanted >= latest, try await continueInterval(from: wanted) { return wanted - min(wanted, now) }
         guard wanted <= now else {
             _ = try await increaseTime(by: wanted - now)
             return wanted - now
