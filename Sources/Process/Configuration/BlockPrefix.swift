@@ -34,4 +34,18 @@ package struct BlockPrefix: Hashable, Sendable {
     package init() {}
 
     package var transactions: [Transaction] { entries.map(\.transaction) }
+
+    /// Later blocks would inherit the origin's coinbase and gas limit. These changes give them the fork's own.
+    package static func undoing(_ changes: [Override.Change], on genesis: Genesis) -> [Override.Change] {
+        changes.compactMap { undoing($0, on: genesis) }.filter { !changes.contains($0) }
+    }
+
+    /// Nil unless later blocks inherit the header field that `change` sets.
+    package static func undoing(_ change: Override.Change, on genesis: Genesis) -> Override.Change? {
+        switch change {
+        case .coinbase: genesis.council.members.first.map { .coinbase($0.rewardAddress) }
+        case .gasLimit: .gasLimit(genesis.gasLimit)
+        default: nil
+        }
+    }
 }

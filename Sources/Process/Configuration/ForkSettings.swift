@@ -18,7 +18,7 @@ public struct ForkSettings: Hashable, Sendable {
     package var transactionHash: Hash32?
     /// Whether its replay may use other amounts of gas than the origin has.
     package var allowsGasDifference: Bool = false
-    /// That transaction, once `up` has replayed it. The same command line can then resume the network.
+    /// That transaction, once it is replayed. The same `up` command can then resume the network.
     package var replayedTransaction: Hash32?
     public var isOffline: Bool = false
     /// Whether a start takes the pinned block from the cache, if it is there, without asking the origin.

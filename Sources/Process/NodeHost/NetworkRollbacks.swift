@@ -23,6 +23,8 @@ struct NetworkRollbacks: RollbackService {
     let readers: StoreReaderPool
     /// The key that the network's nodes trust.
     let key: NodeKey
+    /// Nil unless the chain is a fork.
+    var replayedBlock: ReplayedBlock?
     /// A child chain must be able to revert with its parent, so it keeps its council if the earlier one was deleted.
     var isOfChild: Bool = false
 
@@ -149,8 +151,9 @@ struct NetworkRollbacks: RollbackService {
             from: request.height, request.block, next, decidedAt: request.decidedAt ?? WallClock.milliseconds,
             keepsTransactions: request.keepsTransactions, invalidHeight: invalidHeight,
             commonHeight: given.keepsBranch ? given.height : nil)
+        let restoring: [Override.Change] = try replayedBlock?.changes(after: request, in: eras) ?? request.restoring
         return RollbackPlan(
-            Decision(record, of: eras.genesis, by: [key]), of: eras.genesis, restoring: request.restoring,
+            Decision(record, of: eras.genesis, by: [key]), of: eras.genesis, restoring: restoring,
             removing: request.without)
     }
 

@@ -257,7 +257,8 @@ package struct RunningNode: Sendable {
     {
         // The parent of a chain would take no commitment any more.
         guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
-        return NetworkRollbacks(coordinator: coordinator, readers: readers, key: key)
+        let replayed: ReplayedBlock? = .init(of: coordinator.host.board.chain.genesis, settings, readers)
+        return NetworkRollbacks(coordinator: coordinator, readers: readers, key: key, replayedBlock: replayed)
     }
 
     private func serve(

@@ -576,6 +576,37 @@ class AtTransaction(WithForks):
         rpc("evm_mine")
         self.assertEqual((block(rpc)["miner"], rpc.head("gasLimit")), (block(origin)["miner"], 20_000))
 
+    def test_no_rollback_passes_the_origins_coinbase_and_gas_limit_on(self):
+        url = provider(self.addCleanup, header={"miner": HOLDER}).url
+        options = ["-f", url, "--fork-transaction-hash", self.sent[1], "--gas-limit", 100_000]
+
+        def next_block(rpc):
+            rpc("evm_mine")
+            return rpc.head("number"), block(rpc)["miner"], rpc.head("gasLimit")
+
+        own, rpc = (block(origin)["miner"], 100_000), self.start(*options)
+        # This one discards the pending overrides that follow the replayed block.
+        rpc("testnet_goOn", {"block": hex(PIN + 1)})
+        self.assertEqual(next_block(rpc), (PIN + 2, *own))
+        rpc("anvil_rollback", 2)
+        self.assertEqual(next_block(rpc), (PIN + 1, *own))
+        # A client's own cheat codes survive, also in a block that replaces the replayed one.
+        rpc("anvil_rollback", 1)
+        rpc("anvil_setCoinbase", HOLDER)
+        rpc("evm_mine")
+        rpc("anvil_rollback", 1)
+        self.assertEqual(next_block(rpc), (PIN + 1, HOLDER, 100_000))
+
+        rpc = self.start(*options)
+        rpc("anvil_reorg", 1, [])
+        self.assertEqual(next_block(rpc), (PIN + 2, *own))
+
+        rpc = self.fork("--gas-limit", 100_000)
+        rpc("anvil_setCoinbase", HOLDER)
+        rpc("evm_mine")
+        rpc("anvil_rollback", 1)
+        self.assertEqual(next_block(rpc), (PIN + 1, HOLDER, 100_000))
+
     def test_the_replayed_blocks_time_decides_on_the_hardfork(self):
         # Mainnet activated Prague at this time. The pinned block is many slots earlier.
         def answer(method, *parameters):

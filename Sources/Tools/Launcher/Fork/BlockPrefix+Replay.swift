@@ -11,8 +11,8 @@ extension BlockPrefix {
     /// A full block of mainnet reads thousands of values, one after the other.
     private static let fetchTimeout: Duration = .seconds(600)
 
-    /// Mines it as the first block of a new fork. It fails if a transaction has another status than on the origin, or
-    /// uses another amount of gas.
+    /// Mines it as the first block of a new fork, and records that. It fails if a transaction has another status than
+    /// on the origin, or uses another amount of gas.
     package func replay(on network: LocalNetwork, warn: (String) -> Void) async throws(TestnetError) {
         guard let last = entries.last?.original else { return }
         do {
@@ -38,18 +38,11 @@ extension BlockPrefix {
             throw TestnetError.operation(
                 "failed to replay fork transaction prefix up to \(last)", reason: error.readableDescription)
         }
-    }
-
-    /// Later blocks would inherit the origin's coinbase and gas limit. These changes give them the fork's own.
-    private static func undoing(_ changes: [Override.Change], on genesis: Genesis) -> [Override.Change] {
-        let own: [Override.Change?] = changes.map { change in
-            switch change {
-            case .coinbase: genesis.council.members.first.map { .coinbase($0.rewardAddress) }
-            case .gasLimit: .gasLimit(genesis.gasLimit)
-            default: nil
-            }
+        try configured { () throws(ConfigurationError) in
+            var settings: ForkSettings = try .init(file: network.folder.originPath)
+            settings.replayedTransaction = last
+            try settings.write(to: network.folder.originPath)
         }
-        return own.compactMap(\.self).filter { !changes.contains($0) }
     }
 
     private func mine(on network: LocalNetwork) async throws {
@@ -110,16 +103,11 @@ extension NetworkFolder {
 }
 
 extension LocalNetwork {
-    /// Replays the block of a new fork up to `hash`, and records that. If that fails, it deletes the network, which has
-    /// a state that nobody asked for.
+    /// Replays the block of a new fork up to `hash`, and deletes the network if that fails, because it has a state
+    /// that nobody asked for.
     func replay(_ prefix: BlockPrefix, upTo hash: Hash32, _ report: (String) -> Void) async throws(TestnetError) {
         do throws(TestnetError) {
             try await prefix.replay(on: self) { report("Warning: \($0)") }
-            try configured { () throws(ConfigurationError) in
-                var settings: ForkSettings = try .init(file: folder.originPath)
-                settings.replayedTransaction = hash
-                try settings.write(to: folder.originPath)
-            }
         } catch {
             await stopAfterFailure(record.nodes, report)
             guard !Task.isCancelled else {
