@@ -18,6 +18,7 @@ from support.client import DEADLINE, Client, mined, refusal, request, wait_until
 from support.constants import CONTRACT, DEV0, GWEI, STRANGER
 from support.gateways import gateway
 from support.network import Network
+from support.origins import Proxy, ProxyHandler
 from support.paths import temporary_folder
 from support.program import program_path, run
 from support.shared_anvil import SharedNetwork
@@ -251,7 +252,41 @@ class LikeAnvil(SharedNetwork):
         self.assertTrue(beacon(fork, "blobs/2").json()["data"] == sidecar.blobs)
 
 
+class AnvilHandler(ProxyHandler):
+    """Serves the beacon API as anvil does: it reads only `versioned_hashes`, and its response names no block."""
+
+    def do_GET(self):
+        path, _, query = self.path[self.path.index("/eth/v1/"):].partition("?")
+        known = "&".join(field for field in query.split("&") if field.startswith("versioned_hashes="))
+        response = requests.get(f"{self.server.origin.url}{path}?{known}", timeout=DEADLINE)
+        body = json.dumps({name: value for name, value in response.json().items() if name != "block_number"}).encode()
+        self.send_response(response.status_code)
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
 class Slots(unittest.TestCase):
+    def test_a_tag_that_the_gateway_pins_is_no_slot_for_anvil(self):
+        options = ["--block-time", "1000", "--mixed-mining", "--slots-in-an-epoch", "1"]
+        _, node, _ = start_anvil(self.addCleanup, *ONE_NODE, *options)
+        anvil = Proxy(node)
+        anvil.RequestHandlerClass = AnvilHandler
+        self.addCleanup(anvil.close)
+        proxy = Client(self.enterContext(gateway(program_path(), "--upstream", anvil.url)).url)
+        start = node("anvil_getGenesisTime")
+        # Block N is in slot N + 1.
+        for number in range(1, 5):
+            node("evm_setNextBlockTimestamp", start + 1000 * (number + 1))
+            mined(node, send(node, Sidecar.of(number)))
+        self.assertEqual([seeds(proxy.url, tag) for tag in ("head", "justified", "finalized")], [[4], [3], [2]])
+        proxy("gateway_setFaults", "lag blocks=1")
+        self.assertEqual([seeds(proxy.url, "head", *wanted) for wanted in ([], [3], [2])], [[3], [3], []])
+        # The pinned block is now one that is derived from a run.
+        node("anvil_mine", 5000)
+        proxy("gateway_setFaults", "lag blocks=2500")
+        self.assertEqual(seeds(proxy.url, "head"), [])
+
     def test_only_the_prefix_tells_a_slot_from_a_block_number(self):
         network = self.enterContext(Network(council=1, rangers=0))
         node = Client(network.nodes["cn1"].url)

@@ -1,6 +1,7 @@
 import ChainClient
 import JSON
 import NIOHTTP1
+import NodeAPI
 import Primitives
 import RPCServer
 
@@ -27,8 +28,13 @@ extension Gateway {
     func forward(_ beacon: BeaconRequest, for call: GatewayCall, from index: Int? = nil) async throws(RPCError)
         -> GatewayReply
     {
+        var pinned: Hash32?
+        if case .blobs(let requested, _) = beacon.subject, let number = call[0], number.string != requested {
+            pinned = try await hash(ofBlock: number, from: index)
+            guard pinned != nil else { return GatewayReply(.failure(.headerNotFound), to: call) }
+        }
         let response: RPCClient.Relayed
-        let target: String = beacon.target(block: call[0]?.string)
+        let target: String = beacon.target(block: pinned)
         do { response = try await upstreams.client.relay(getting: target, from: index) } catch {
             throw .internalError(error.description)
         }
@@ -45,6 +51,19 @@ extension Gateway {
                 RPCError(code: [429, 503].contains(response.status) ? response.status : 502, message: message))
         }
         return GatewayReply(status: 200, body: call.response(outcome).encoded, retryAfter: response.retryAfter)
+    }
+
+    /// Nil if the upstream has no such block.
+    private func hash(ofBlock number: JSONValue, from index: Int?) async throws(RPCError) -> Hash32? {
+        let request: RawRequest = .init(EthAPI.blockByNumber.name, number, false)
+        let block: JSONValue =
+            if let index { try await upstreams.result(of: request, from: index) } else {
+                try await upstreams.call(request)
+            }
+        guard !block.isNull else { return nil }
+        do { return try hashArgument(block["hash"] ?? .null) } catch {
+            throw .internalError("the upstream has returned a block with an invalid hash: \(error)")
+        }
     }
 }
 

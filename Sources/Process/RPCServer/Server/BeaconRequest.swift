@@ -14,14 +14,11 @@ package struct BeaconRequest: Sendable {
     package let subject: Subject
     /// Whether the path has `slotsPrefix`, under which a number is always a slot of one second.
     package let usesSlots: Bool
-    /// Whether the query has `heightParameter`, with which a number is always a block number.
-    private let namesHeight: Bool
     private let prefersSSZ: Bool
 
     private static let root: String = "/eth/v1/"
     private static let namespaces: [String] = ["beacon/", "config/", "node/"].map { root + $0 }
     private static let heightField: StaticString = "block_number"
-    private static let heightParameter: String = "id=block_number"
     package static let slotsPrefix: String = "/slots"
     package static let sszType: String = "application/octet-stream"
     private static let tags: [String: String] = [
@@ -44,7 +41,6 @@ package struct BeaconRequest: Sendable {
         default: throw BeaconError(404, "Unknown endpoint. \(advice) or `GET \(Self.root)beacon/genesis`.")
         }
         usesSlots = path[..<start].hasSuffix(Self.slotsPrefix)
-        namesHeight = Self.parameters(in: head.uri).contains { $0 == Self.heightParameter }
         prefersSSZ = Self.weight(of: Self.sszType, in: head) > Self.weight(of: "application/json", in: head)
     }
 
@@ -62,14 +58,10 @@ package struct BeaconRequest: Sendable {
         return height.quantity
     }
 
-    private static func parameters(in target: String) -> [Substring] {
-        target.drop { $0 != "?" }.dropFirst().split(separator: "&")
-    }
-
     /// Clients repeat the parameter, or separate its values with commas.
     private static func hashes(in target: String) throws(BeaconError) -> [Hash32] {
         let name: String = "versioned_hashes="
-        let fields: [Substring] = parameters(in: target)
+        let fields: [Substring] = target.drop { $0 != "?" }.dropFirst().split(separator: "&")
         let values: [Substring] = fields.filter { $0.hasPrefix(name) }.flatMap { field in
             field.dropFirst(name.count).lowercased().replacing("%2c", with: ",").replacing("%20", with: ",")
                 .split { $0 == "," || $0 == "+" }
@@ -89,23 +81,18 @@ package struct BeaconRequest: Sendable {
 
     /// The path and query that ask another server the same.
     ///
-    /// - Parameter replacement: A block to ask for instead.
-    package func target(block replacement: String?) -> String {
+    /// - Parameter replacement: A block to ask for instead. It is a hash, because a number may be read as a slot.
+    package func target(block replacement: Hash32?) -> String {
         let root: String = (usesSlots ? Self.slotsPrefix : "") + Self.root
         switch subject {
         case .genesis: return root + "beacon/genesis"
         case .spec: return root + "config/spec"
         case .version: return root + "node/version"
         case .blobs(let own, let hashes):
-            let block: String = replacement ?? own
             // The beacon API has decimal numbers.
-            let name: String = Self.number(block).map { String($0) } ?? block
-            var query: [String] = hashes.isEmpty ? [] : ["versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")]
-            // The replacement is a block number, and must not be read as a slot.
-            let isHeight: Bool = namesHeight || block != own
-            if isHeight { query.append(Self.heightParameter) }
-            let path: String = "\(isHeight ? Self.root : root)beacon/blobs/\(name)"
-            return query.isEmpty ? path : path + "?" + query.joined(separator: "&")
+            let name: String = replacement?.hex ?? Self.number(own).map { String($0) } ?? own
+            let query: String = hashes.isEmpty ? "" : "?versioned_hashes=" + hashes.map(\.hex).joined(separator: ",")
+            return "\(root)beacon/blobs/\(name)\(query)"
         }
     }
 
@@ -114,7 +101,7 @@ package struct BeaconRequest: Sendable {
 
     /// The requested number, if it can mean a slot. Without `slotsPrefix`, only the node knows whether it does.
     package var slot: UInt64? {
-        guard case .blobs(let block, _) = subject, !namesHeight else { return nil }
+        guard case .blobs(let block, _) = subject else { return nil }
         return Self.number(block)
     }
 
