@@ -833,10 +833,10 @@ let processTests: [Target] = [
     tests(
         "RPCTests",
         uses: [
-            "Platform", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus", "FaultCatalog",
-            "Ranger", "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC", "SampleChain", "RPCCases",
-            .nio, .nioPosix, .nioHTTP1,
+            "Platform", "Waiting", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain",
+            "Validation", "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Coordination", "Consensus",
+            "FaultCatalog", "Ranger", "Incidents", "RPCServer", "NodeAPI", "EthJSON", "EthRPC", "ChainRPC",
+            "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding", "ContractCases"]),
     tests(

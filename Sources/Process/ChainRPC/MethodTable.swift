@@ -52,9 +52,6 @@ extension Dispatcher {
         self.init(
             methodTable(context, testnet: testnet).map(\.takingKaiaIntegers), limits: context.limits,
             dialect: context.requestDialect,
-            unsupported: unsupportedMethods(context), remoteState: context.origin
-        ) {
-            context.chain.rollbacks
-        }
+            unsupported: unsupportedMethods(context), remoteState: context.origin, rollbacks: context.consistentReads)
     }
 }

@@ -133,7 +133,11 @@ final class Board: Sendable {
             $0.rollbacks.begin()
             $0.atHand = []
         }
-        defer { state.withLock { $0.rollbacks.callOff() } }
+        defer {
+            state.withLock { $0.rollbacks.callOff() }
+            // Readers also wait for a rollback that fails.
+            events.heads.notify()
+        }
         return try work()
     }
 

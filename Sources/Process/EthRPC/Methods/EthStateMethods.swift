@@ -55,7 +55,7 @@ package func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let view: RPCContext = try await context.at(arguments.blockOrHash(2))
                 var outcome: Result<Void, RPCError> = .success(())
-                await writer.writeSteadily(despite: { context.chain.rollbacks }) { writer in
+                try await context.consistentReads.write(to: &writer) { writer in
                     outcome = Result { () throws(RPCError) in try view.proof(arguments, &writer) }
                 }
                 try outcome.get()

@@ -67,6 +67,10 @@ package final class RPCContext: ChainQueries {
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
     }
 
+    package var consistentReads: ConsistentReads {
+        ConsistentReads(changes: events.heads) { [chain] in chain.rollbacks }
+    }
+
     /// Reports an eth_call that has run or failed.
     package func observe(_ call: CallRun, gas: Gas) {
         if origin?.isPrefetching != true { configuration.callObserver?(call, gas) }

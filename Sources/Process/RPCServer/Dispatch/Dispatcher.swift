@@ -53,16 +53,15 @@ package final class Dispatcher: Sendable {
     let limits: RPCLimits
     let metrics: RequestMetrics
     let places: [String: Int]
-    private let rollbacks: @Sendable () -> RollbackHistory
+    private let rollbacks: ConsistentReads
     private let dialect: (any RequestDialect)?
     private let unsupported: [UnsupportedMethods]
     let remoteState: (any RemoteState)?
 
-    /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
         _ table: [RPCMethod], limits: RPCLimits, dialect: (any RequestDialect)? = nil,
         unsupported: [UnsupportedMethods] = [], remoteState: (any RemoteState)? = nil,
-        rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
+        rollbacks: ConsistentReads = ConsistentReads()
     ) {
         (self.rollbacks, self.dialect, self.unsupported) = (rollbacks, dialect, unsupported)
         self.remoteState = remoteState
@@ -180,10 +179,14 @@ package final class Dispatcher: Sendable {
                 try body(arguments(of: call, from: caller), &writer)
             }
         case .reading(let body):
-            await writer.writeSteadily(despite: rollbacks) { writer in
-                answer(call, to: &writer) { writer throws(RPCError) in
-                    try body(arguments(of: call, from: caller), &writer)
+            do throws(RPCError) {
+                try await rollbacks.write(to: &writer) { writer in
+                    answer(call, to: &writer) { writer throws(RPCError) in
+                        try body(arguments(of: call, from: caller), &writer)
+                    }
                 }
+            } catch {
+                answer(call, to: &writer) { _ throws(RPCError) in throw error }
             }
         case .subscribing(let body):
             answer(call, to: &writer) { writer throws(RPCError) in
