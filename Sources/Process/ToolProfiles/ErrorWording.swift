@@ -44,9 +44,8 @@ extension ErrorWording {
         case .unknownAccount: (-32602, "No Signer available")
         case .timestampTooEarly(_, let found):
             (-32602, "Timestamp error: \(found) is lower than previous block's timestamp")
-        case .nonceTooHigh, .intrinsicGas: nil
-        case .floorGas(let required, let limit):
-            (-32000, "intrinsic gas too low: gas \(limit), minimum needed \(required)")
+        case .nonceTooHigh: nil
+        case .intrinsicGas, .floorGas: (-32000, "intrinsic gas too low")
         case .emptyTransaction: (-32602, "Empty transaction data")
         case .undecodableTransaction: (-32602, "Failed to decode transaction")
         case .typeTooNew(let eip, let hardfork):

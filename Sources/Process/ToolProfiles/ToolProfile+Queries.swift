@@ -38,6 +38,8 @@ extension ToolProfile {
     package var filtersTracesFromLatest: Bool { tool == .anvil }
     /// Whether the trace_ methods also omit a DELEGATECALL or CALLCODE of a precompile that has no value.
     package var hidesDelegatedPrecompiles: Bool { tool == .anvil }
+    /// Whether `debug_traceBlockByNumber` takes `pending` for the latest block.
+    package var tracesPendingAsLatest: Bool { tool == .anvil }
     /// Whether a block that cannot be traced has an error for each of its transactions.
     package var reportsTraceErrorsPerTransaction: Bool { tool == .anvil }
     /// Whether an opcode's `memory` is present if it was requested and is empty.

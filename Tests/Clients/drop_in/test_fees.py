@@ -106,7 +106,9 @@ class Estimates(SharedNetwork):
     def test_too_little_gas_for_the_calldata_and_a_foreign_chain_have_the_errors_that_clients_know(self):
         cheap = PAYMENT | {"data": "0x" + "01" * 100, "gas": 24_999}
         for method in ("eth_call", "eth_sendTransaction"):
-            self.assertRegex(refusal(self.rpc, method, cheap), "^intrinsic gas too low")
+            for call in (cheap, PAYMENT | {"gas": 20_999}):
+                error = self.rpc.answer(method, call)["error"]
+                self.assertEqual(error, {"code": -32000, "message": "intrinsic gas too low"})
         legacy = KEYS[0].sign_transaction({"chainId": 5, "nonce": 0, "gas": 100_000, "gasPrice": GWEI}).raw_transaction.to_0x_hex()
         for raw, message in [(legacy, "EIP-155"), (signed(KEYS[0], chainId=5), "invalid chain id")]:
             self.assertIn(message, refusal(self.rpc, "eth_sendRawTransaction", raw))

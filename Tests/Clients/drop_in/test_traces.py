@@ -125,6 +125,12 @@ class Lists(SharedNode):
         self.assert_error(-32602, "pending", "trace_replayBlockTransactions", "pending", ["trace"])
         self.assert_error(-32000, "genesis", "debug_traceBlockByNumber", "0x0", CALLS)
 
+    def test_the_pending_block_is_traced_as_the_latest(self):
+        self.assertEqual(start(self.addCleanup)("debug_traceBlockByNumber", "pending", CALLS), [])
+        sent = self.send(to=DEV1)
+        [trace] = self.rpc("debug_traceBlockByNumber", "pending", CALLS)
+        self.assertEqual((trace["txHash"], trace["result"]["to"]), (sent, DEV1))
+
     def test_future_blocks_and_numeric_indices_are_refused(self):
         sent = self.send(to=DEV1)
         requests = [("trace_block", "0xffff"), ("trace_get", sent, [0]), ("trace_get", sent, ["0x0"])]

@@ -33,7 +33,12 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("block", .block), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
-                let reference = try arguments.block(0)
+                var reference = try arguments.block(0)
+                if reference == .pending, context.tool(arguments).tracesPendingAsLatest {
+                    // The chain has executed no block yet.
+                    guard context.chain.headHeight > context.firstHeight else { return writer.value(.array([])) }
+                    reference = .latest
+                }
                 try context.trace(block: reference, arguments, to: &writer)
             }),
         RPCMethod(
