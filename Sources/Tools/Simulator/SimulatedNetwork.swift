@@ -71,6 +71,14 @@ package enum SimulatedNetwork {
             return origin
         }
 
+        /// The same start, with committees of at most this size.
+        func withCommittees(of size: Int) -> Origin {
+            var rules: ChainRules = spec.genesis.rules
+            rules.committeeSizeMax = size
+            let accounts: [GenesisAccount] = spec.genesis.accounts.filter { $0.address != SimulatedNetwork.counter }
+            return Origin(SimulatedNetwork.genesis(members: spec.genesis.council.members, rules, accounts))
+        }
+
         /// The council of `height`, for a node with this disk.
         package func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
             let recovery = rota.isSteady ? disk.eras.recovery(at: height) : nil
@@ -84,7 +92,7 @@ package enum SimulatedNetwork {
             return recovery?.council ?? rota.council(at: height)
         }
 
-        /// Who agrees on `height`. No council of a simulation is larger than a committee.
+        /// Who agrees on `height`, unless the scenario has a `committeeSizeMax`.
         func committee(at height: Height) -> Committee { rota.council(at: height).whole }
     }
 

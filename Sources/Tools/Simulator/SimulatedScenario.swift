@@ -8,6 +8,8 @@ public import Primitives
 public struct SimulatedScenario: Sendable, Hashable {
     public var seed: Seed
     public var council = 4
+    /// Nil for the default. Injections and conspiracies are cast from the whole council, so they do not work with it.
+    var committeeSizeMax: Int?
     /// Whether nodes do not know at their first start that it is the first: no launcher has made their folders.
     public var isHandmade = false
     public var rangers = 1
@@ -108,6 +110,7 @@ extension SimulatedScenario: CustomStringConvertible {
             "blocks every \(blockTime.milliseconds.grouped) ms",
         ]
         parts.append("delay \(delay.lowerBound.grouped)-\(delay.upperBound.grouped) ms")
+        if let committeeSizeMax { parts.append("committees of \(committeeSizeMax)") }
         if isHandmade { parts.append("nodes set up without the launcher") }
         if loss > 0 { parts.append("loss \(loss)%") }
         if duplication > 0 { parts.append("duplication \(duplication)%") }

@@ -123,7 +123,8 @@ public struct World: Sendable {
             : scenario.rulesChange == nil
                 ? SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
                 : SimulatedNetwork.earliestOrigin(council: scenario.council)
-        self.init(scenario, on: (scenario.sendsBlobs ? origin.acceptingBlobs : origin).changing(scenario.handovers))
+        let drawn: SimulatedNetwork.Origin = scenario.committeeSizeMax.map(origin.withCommittees) ?? origin
+        self.init(scenario, on: (scenario.sendsBlobs ? drawn.acceptingBlobs : drawn).changing(scenario.handovers))
     }
 
     package init(_ scenario: SimulatedScenario, on origin: SimulatedNetwork.Origin) {
