@@ -35,6 +35,8 @@ public struct RoundAccount: Sendable {
     package let hasFailed: Bool
     /// The members from which nothing of a later round has come.
     private let unheardLater: [String]
+    /// False if no node that was sent the prepares and commits has them. Nobody then counts as missing.
+    private let hasTally: Bool
     /// The most votes for one block that one node has received.
     let prepares, commits: Int
     /// A proof that its block is invalid.
@@ -91,7 +93,9 @@ public struct RoundAccount: Sendable {
             (reasons.filter { $0.reason == reason }.map { views.name(of: $0.node) }.distinct, views.naming(reason))
         }
         let signers: [Address] = received.certificates.filter { $0.round == number }.flatMap(\.signers)
-        (missingPrepares, missingCommits) = (others(authors(.prepare)), others(authors(.commit).union(signers)))
+        hasTally = !received.lacksTally(of: number)
+        missingPrepares = hasTally ? others(authors(.prepare)) : []
+        missingCommits = hasTally ? others(authors(.commit).union(signers)) : []
         let askers: Set<Address> = received.askers(of: number)
         (roundChanges, missingRoundChanges) = number == 0 ? ([], []) : (names(askers), others(askers))
         repeatsPreparedBlock = own.contains { $0.kind == .roundChange && blocks.contains($0.block) }
@@ -153,7 +157,7 @@ extension RoundAccount {
                 ? "The quorum was complete without a" : hasFailed ? "The round ended without a" : "So far there is no"
             lines.append("  \(start) \(kind) from \(rest.enumeration).")
         }
-        if sealed.isEmpty, count < quorum {
+        if sealed.isEmpty, hasTally, count < quorum {
             lines.append("  No validator received more than \(count) of the \(quorum.counted(kind)) that it needs.")
         }
         return lines + seals
