@@ -27,7 +27,7 @@ public struct QBFT: Sendable {
         case persist([VoteRecord])
         /// Sign this vote, then call `signed`.
         case sign(Vote)
-        /// Say this to every validator.
+        /// Say this to the other validators.
         case send(ConsensusMessage)
         /// Replace the round timer: call `timeout` with this round then.
         case startTimer(round: UInt64, after: Duration)
@@ -109,7 +109,7 @@ public struct QBFT: Sendable {
         VotingContext(height: height, committee: committee, chain: chain)
     }
 
-    var isMember: Bool {
+    public var isMember: Bool {
         committee.member(identity) != nil
     }
 
@@ -272,6 +272,13 @@ public struct QBFT: Sendable {
         case .conflict(let conflict): return [.report(conflict)]
         case .counted: return vote.kind == .prepare ? commitIfPrepared() : decideIfCommitted(vote)
         }
+    }
+
+    /// R3, for a quorum of commits that another validator has collected.
+    public mutating func receive(_ certificate: Verified<CommitCertificate>) -> [Action] {
+        guard certificate.value.height == height, !isDecided else { return [] }
+        isDecided = true
+        return [.decide(certificate)]
     }
 
     /// R2.

@@ -16,6 +16,8 @@ public struct RoundSummary: Sendable, Hashable {
     public var otherCommits: Int = 0
     /// Why this validator has rejected the proposal.
     public var rejection: String?
+    /// False if the prepares and commits are not sent to this validator, because it is outside the committee.
+    public var expectsVotes: Bool = true
     /// False if no quorum has asked for this round, so that its proposer was not allowed to propose (R6).
     fileprivate var hasBegun: Bool = true
 
@@ -64,6 +66,7 @@ public struct RoundSummary: Sendable, Hashable {
         if proposed == nil, !hasBegun { return "fewer than \(quorum) validators asked for this round" }
         if proposed == nil { return "no proposal from \(proposer.short) arrived" }
         if let rejection { return "the proposal was rejected: \(rejection)" }
+        guard expectsVotes else { return "no certificate arrived from the committee" }
         for (kind, count, others) in [
             ("prepares", matchingPrepares, otherPrepares), ("commits", matchingCommits, otherCommits),
         ]

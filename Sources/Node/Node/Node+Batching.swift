@@ -10,8 +10,8 @@ extension Node {
         // Rangers only archive votes. The seal of the block takes them along.
         case .votes: true
         case .vote: !isToValidator
-        // Validators count the commits themselves, and rangers hear first from validators.
-        case .sealed: isToValidator || isRanger
+        // The committee counts the commits itself, and rangers hear first from validators. The rest waits for it.
+        case .sealed(let certificate): (isToValidator || isRanger) && !drawsCommittee(at: certificate.height)
         // The node that has decided on a rollback tells all its peers at once.
         case .decisions(_, let areAll): !areAll && !runState.announcesEra
         case .hello: true

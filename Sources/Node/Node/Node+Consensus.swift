@@ -41,7 +41,8 @@ extension Node {
 
     mutating func roundTimedOut() {
         guard takesPart, !extendRoundForSidecars(), !extendRoundForOverload() else { return }
-        let summary = consensus.summary
+        var summary = consensus.summary
+        summary.expectsVotes = expectsVotes(of: consensus.committee)
         let actions = consensus.timeout(round: consensus.round, height: consensus.height)
         if consensus.round > summary.round {
             note(.roundChanged(height: summary.height, round: summary.round, why: summary.verdict))
@@ -219,7 +220,7 @@ extension Node {
             announceOverrides()
         }
         if case .proposal(let proposal) = message { attestBlobs(of: proposal) }
-        send(wire(message), to: table.councilNumbers)
+        send(wire(message), to: audience(of: message))
         relay(message.signedVote)
     }
 
@@ -265,6 +266,9 @@ extension Node {
         checkOverrides(sealedIn: validated.block)
         noteSeal(certificate)
         let earlierGas: GasTerms = chain.gas
+        let drawn: Committee? = drawnCommittee
+        let wasRanger: Bool = isRanger
+        let hasHeardVotes: Bool = drawn.map(expectsVotes) ?? true
         tail = ChainHead(validated.block, certificate: certificate)
         ranger.archive.skip(after: validated.number, before: tail.height + 1)
         let (height, hash) = (validated.number, validated.hash)
@@ -275,6 +279,7 @@ extension Node {
         time.sealed(hash, blockTime: blockTime)
         gasBudget.record(tail.header.gasUsed, milliseconds: time.millisecondsSinceHead)
         ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate), at: now)
+        if !hasHeardVotes { ranger.participation.exclude(height) }
         noteChange(at: height)
         recordUnrequestedOverrides()
         if height.isMultiple(of: FaultyHeights.storingPeriod) { storeRecords() }
@@ -295,9 +300,7 @@ extension Node {
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
         checkDoubtedSeals()
-        // Peers that are ahead hear of the last block that was fetched, and not of each.
-        let listeners = table.numbers.filter { sync.next == nil || table[$0]?.head ?? 0 <= tail.height }
-        announce(certificate, to: listeners)
+        announceNewHead(certificate, drawn: wasRanger ? nil : drawn)
         // The next blocks travel while those that wait are executed.
         if wasFull { requestBlocks() }
         sync.pace.headMoved(to: tail.height, isFetching: sync.isFetching, at: now)

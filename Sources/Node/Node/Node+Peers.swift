@@ -22,7 +22,7 @@ extension Node {
         sendTokenProof(to: peer)
         askForPeers([number])
         // Whoever comes late still has to hear what was said in this round.
-        if isCouncil, !isRanger { for message in consensus.said { send(wire(message), to: [number]) } }
+        if isCouncil, !isRanger { repeatRound(to: number) }
     }
 
     /// Asks for other nodes: a question that everybody answers at once.
@@ -101,7 +101,8 @@ extension Node {
         case .headers(let headers): receive(headers, from: number)
         case .fault(let proof): receive(proof, from: number)
         case .getPeers:
-            // In this order: whoever has the answer has been reminded before.
+            // In this order: whoever has the answer has been reminded before, and knows this node's head.
+            announceIfOwed(to: number)
             remind(peer)
             // The peer may be about to choose a nonce for an account that has just sent through this node.
             if sharesPoolWithRangers, mempool.hasGossip, isOfOurEra(peer), !runState.isRollingBack { flushGossip() }
@@ -208,6 +209,7 @@ extension Node {
         openMissingLinks()
         remindOfEra()
         reviseRequest()
+        announceIfOverdue()
         maintainForks()
         if !runState.isRollingBack { storeVotes() }
         storeRecords()

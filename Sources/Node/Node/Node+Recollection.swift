@@ -115,7 +115,7 @@ extension Node {
         let isBeginning = tail.header.number == 0 && known.silentThrough == nil && known.copy == nil
         if told == asked.count {
             speakWithMemory(known)
-        } else if !otherMembers.isEmpty, told + 1 >= nextCouncil.whole.quorum {
+        } else if !otherMembers.isEmpty, told + 1 >= nextCouncil.whole.quorum, hasHeardCommittee(known) {
             if isBeginning { return speakWithMemory(known) }
             // Where no disk can answer for an absent validator, a copied network could not start without it otherwise.
             if known.copy != nil, !known.witnesses.hasReadDisks, seemsComplete(known) {
@@ -124,6 +124,12 @@ extension Node {
             // A block that nobody here has seen yet may have been sealed with our vote, and we may have voted above it.
             if known.silentThrough == nil { keepSilent(through: lastHeightWithVotes(known)) }
         }
+    }
+
+    /// The other validators may not have been sent the prepares and commits of the next height.
+    private func hasHeardCommittee(_ known: Recollection) -> Bool {
+        consensus.committee.members.count { $0.address == address || known.hasAnswer(from: $0.address) }
+            >= consensus.committee.quorum
     }
 
     /// Stopped nodes report no head, so this node's own counts too.

@@ -49,6 +49,7 @@ extension Node {
         return (0...min(last, Self.roundsToldMax)).map { round in
             var summary: RoundSummary = RoundSummary(
                 height, round: round, votes, of: committee, isDecided: round == sealed)
+            summary.expectsVotes = expectsVotes(of: committee)
             summary.rejection = rejection(of: summary.proposed)
             return summary
         }
@@ -76,7 +77,7 @@ extension Node {
 
     /// By the monotonic clock. Nil if this process has not seen the head being voted on, so that only its timestamp tells.
     public var millisecondsSinceHead: UInt64? {
-        ranger.participation.hasWitnessed(tail.header.number) ? time.millisecondsSinceHead : nil
+        ranger.participation.votingStart(at: tail.header.number) != nil ? time.millisecondsSinceHead : nil
     }
 
     /// The time since the first round of the next block failed. Nil until a second one has failed too.

@@ -98,9 +98,7 @@ extension Node {
             if isNews, identity == eras.identity.genesis, !isSettled(tail.height), let certificate = tail.certificate {
                 announce(certificate, to: [number])
             }
-            if !isRanger, table[number]?.isCouncil == true {
-                for message in consensus.said { send(wire(message), to: [number]) }
-            }
+            if !isRanger, table[number]?.isCouncil == true { repeatRound(to: number) }
             return
         }
         guard runState.isRunning, eras.isOutdated(by: latest) else { return }

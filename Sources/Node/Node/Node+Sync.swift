@@ -73,6 +73,8 @@ extension Node {
             if !isWanted || enqueue(sealed, from: nil) { _ = validateNextSealed() }
             return
         }
+        // The members have decided without this node, and announce the block.
+        guard !isOutsideCommittee else { return requestBlocks() }
         send(.sealed(certificate), to: table.councilNumbers)
         for peer in table.peers where certificate.signers.contains(peer.address) {
             table.raiseHead(of: peer.number, to: certificate.height)
@@ -280,6 +282,7 @@ extension Node {
         guard lacksOnlySeals(of: certificate.block, at: certificate.height),
             let validated = buffer.executedBlock(certificate.block)
         else {
+            decide(by: certificate, from: number)
             return behind(number, of: certificate.height)
         }
         do {

@@ -26,6 +26,8 @@ struct SyncState: Sendable {
     /// Peers that did not answer or had nothing, while there are others to ask.
     private var avoided: [PeerNumber] = []
     private var certificateRequested: Height?
+    /// The validators to which this node, outside the committee, has not announced its head.
+    var unannounced: [PeerNumber] = []
     var pace: SyncPace = .init()
 
     var next: Verified<CertifiedBlock>? { queue.first }

@@ -46,6 +46,12 @@ public struct ParticipationLog: Sendable {
         if entries.count > 2 * RecentSeals.heightsMax { entries = entries.filter { $0.key >= oldest } }
     }
 
+    /// Keeps a sealed height from being judged, because its votes were not sent to this node. It may still have a
+    /// quorum of prepares, from a round change.
+    public mutating func exclude(_ height: Height) {
+        entries[height]?.sealedAt = nil
+    }
+
     public mutating func rollBack(to height: Height, at now: Duration) {
         (entries, eraStart) = (entries.filter { $0.key <= height }, (height + 1, now + Self.grace))
     }
@@ -53,7 +59,7 @@ public struct ParticipationLog: Sendable {
     public func votingStart(at height: Height) -> Duration? { entries[height]?.votingStart }
 
     /// Whether the block was voted on while this node listened. A block that it has only fetched comes without prepares.
-    public func hasWitnessed(_ height: Height, quorum: Int = 1) -> Bool {
+    public func hasWitnessed(_ height: Height, quorum: Int) -> Bool {
         entries[height]?.preparers.count ?? 0 >= quorum
     }
 }
