@@ -1,4 +1,3 @@
-import Crypto
 import Primitives
 
 // New nodes: subtrees are built, encoded and put in their places.
@@ -50,7 +49,8 @@ extension TrieUpdater {
         return encoder.bytes
     }
 
-    /// Stores `subtree` at `path` and gives the reference to it, or nil if nothing is left.
+    /// Stores `subtree` at `path` and gives the reference to it, or nil if nothing is left. A new hash is a placeholder
+    /// until `TrieUpdate.init(hashing:)`.
     ///
     /// - Parameter wasStored: Whether the old trie stored a node at `path`.
     mutating func place(_ subtree: Subtree, at path: TriePath, wasStored: Bool) -> NodeReference? {
@@ -65,7 +65,7 @@ extension TrieUpdater {
             return .inline(rlp)
         }
         changes.set(path, rlp)
-        return .hash(keccak256(rlp))
+        return .hash(.zero)
     }
 
     /// - Precondition: something stands here and it is not as it was.

@@ -1,4 +1,3 @@
-import Crypto
 import Primitives
 
 /// A subtree after its changes, before it is stored: its parent may still merge with it.
@@ -58,9 +57,11 @@ struct TrieUpdater {
             if !isNew { changes.remove(.root) }
             return TrieUpdate(root: MerkleTrie.emptyRoot, nodes: changes.sorted())
         case .leaf, .shortcut, .branch, .kept:
-            let rlp = encode(subtree)
-            changes.set(.root, rlp)
-            return TrieUpdate(root: keccak256(rlp), nodes: changes.sorted())
+            changes.set(.root, encode(subtree))
+            let nodes: [(path: TriePath, rlp: Bytes?)] = changes.sorted()
+            // Otherwise every node would be copied when it gets its children's hashes.
+            changes = NodeChanges()
+            return TrieUpdate(hashing: consume nodes)
         }
     }
 
