@@ -66,7 +66,7 @@ public struct TriePath: QuicklyHashed, Sendable {
         return TriePath(bits: bits | path.bits >> (4 * nibbleCount), count: nibbleCount + path.nibbleCount)
     }
 
-    func prefix(_ length: Int) -> TriePath {
+    public func prefix(_ length: Int) -> TriePath {
         guard length < nibbleCount else { return self }
         let dropped = 256 - 4 * length
         return TriePath(bits: (bits >> dropped) << dropped, count: length)
@@ -83,6 +83,11 @@ public struct TriePath: QuicklyHashed, Sendable {
     /// Whether this path, of a key, lies before everything under `other`.
     func precedes(_ other: TriePath) -> Bool {
         bits < other.bits
+    }
+
+    /// The order in which a descent from left to right enters nodes.
+    func precedesInPreorder(_ other: TriePath) -> Bool {
+        bits == other.bits ? count < other.count : bits < other.bits
     }
 
     func hasPrefix(_ other: TriePath) -> Bool {

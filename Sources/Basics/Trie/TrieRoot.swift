@@ -19,6 +19,17 @@ extension MerkleTrie {
         return RootWriter.root(of: sorted, keeping: nil) { [sorted] in write(sorted[$0].position, &$1) }
     }
 
+    /// Visits the stored nodes of a subtree, its top last.
+    ///
+    /// - Parameter keys: All keys of the subtree, ascending. They share their first `depth` nibbles.
+    static func forEachNode(
+        above keys: [Hash32], depth: Int, write: @escaping (Int, inout RLPEncoder) -> Void,
+        visit: @escaping (Hash32, Bytes) -> Void
+    ) {
+        let sorted: [HashedKey] = keys.indices.map { HashedKey(hash: keys[$0], position: $0) }
+        _ = RootWriter.root(of: sorted, depth: depth, keeping: visit, write: write)
+    }
+
     /// The root of a list: a trie whose keys are the RLP of the positions 0, 1, 2, …, as for the
     /// transactions and receipts of a block.
     ///
@@ -87,11 +98,12 @@ private struct RootWriter<Key: NibbleKey> {
 
     /// - Parameter keys: In ascending order.
     static func root(
-        of keys: [Key], keeping keep: ((Hash32, Bytes) -> Void)?, write: @escaping (Int, inout RLPEncoder) -> Void
+        of keys: [Key], depth: Int = 0, keeping keep: ((Hash32, Bytes) -> Void)?,
+        write: @escaping (Int, inout RLPEncoder) -> Void
     ) -> Hash32 {
         guard !keys.isEmpty else { return MerkleTrie.emptyRoot }
         var (writer, out) = (RootWriter(keys: keys, keep: keep, write: write), RLPEncoder(capacity: 960))
-        writer.node(of: keys.indices, depth: 0, &out)
+        writer.node(of: keys.indices, depth: depth, &out)
         let root = keccak256(out.bytes)
         keep?(root, out.bytes)
         return root
@@ -101,7 +113,7 @@ private struct RootWriter<Key: NibbleKey> {
     private mutating func node(of group: Range<Int>, depth: Int, _ out: inout RLPEncoder) {
         let (first, last) = (keys[group.lowerBound], keys[group.upperBound - 1])
         let end = min(first.nibbleCount, last.nibbleCount)
-        let fork = (depth..<end).first { first.nibble($0) != last.nibble($0) } ?? end
+        let fork = group.count == 1 ? end : (depth..<end).first { first.nibble($0) != last.nibble($0) } ?? end
         out.list { out in
             guard group.count == 1 || fork > depth else { return branches(of: group, depth: depth, &out) }
             appendPath(first, depth..<fork, isLeaf: group.count == 1, &out)
@@ -170,7 +182,7 @@ private struct RootWriter<Key: NibbleKey> {
         path.removeAll(keepingCapacity: true)
         path.append(flag << 4 | (isOdd ? key.nibble(range.lowerBound) : 0))
         for index in stride(from: range.lowerBound + (isOdd ? 1 : 0), to: range.upperBound, by: 2) {
-            path.append(key.nibble(index) << 4 | key.nibble(index + 1))
+            path.append(index & 1 == 0 ? key[index >> 1] : key.nibble(index) << 4 | key.nibble(index + 1))
         }
         out.append(path)
     }
