@@ -80,12 +80,14 @@ extension Tables {
     /// table.
     ///
     /// - Returns: Whether more is left to delete.
-    func prune(below window: HistoryWindow, rowsMax: Int) throws(StorageError) -> Bool {
+    func prune(
+        below window: HistoryWindow, rowsMax: Int, isBeingFlushed: (StateStore.StorageKey) -> Bool
+    ) throws(StorageError) -> Bool {
         guard window.oldest > 0 else { return false }
         try meta.set(.historyStart, window.oldest)
         let oldest: Height = window.forRollback.oldest
         guard let wanted = try blocks.height(through: oldest, skipping: ChainStore.pruningMargin) else { return false }
-        let deleted = try history.forget(through: wanted, rowsMax: rowsMax)
+        let deleted = try history.forget(through: wanted, rowsMax: rowsMax, isBeingFlushed: isBeingFlushed)
         let pruned = max(deleted, try meta.height(.prunedHeight) ?? 0)
         try meta.set(.prunedHeight, pruned)
         return try trieHistory.forget(below: pruned, rowsMax: rowsMax) || deleted < wanted

@@ -93,6 +93,10 @@ struct Migration {
             version: 6, change: "adds the replay queue, and indexes transactions by address",
             statements: { (_) throws(StorageError) in [Schema.replay, Schema.addressTransactions] },
             rewrite: { (database, context) throws(StorageError) in try indexAddresses(database, context) }),
+        Migration(
+            version: 7, change: "stores the values of slots apart from their keys",
+            statements: { (_) throws(StorageError) in [Schema.slots] },
+            rewrite: { (database, context) throws(StorageError) in try numberSlots(database, context) }),
     ]
 
     static let oldestVersion = all.map(\.version).min() ?? Schema.version

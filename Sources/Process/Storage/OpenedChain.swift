@@ -117,11 +117,11 @@ extension ChainStore {
             try tables.state.write(change.after, at: change.address, change.slot)
         }
         for new in state.changes.code { try tables.state.write(new.code, of: new.hash) }
-        for trie in state.settlement.storageTries {
-            for (path, rlp) in trie.update.nodes { try tables.state.write(rlp, at: TrieKey(trie.owner, path).columns) }
-        }
-        for (path, rlp) in state.settlement.accountTrie.nodes {
-            try tables.state.write(rlp, at: TrieKey(nil, path).columns)
+        let tries: TrieWrites = TrieWrites(
+            [(nil, state.settlement.accountTrie.nodes)]
+                + state.settlement.storageTries.map { ($0.owner, $0.update.nodes) })
+        try tries.write(0..<tries.count, over: tables.state) { columns, _, new throws(StorageError) in
+            try tables.state.write(new, at: columns)
         }
     }
 

@@ -3,7 +3,7 @@ internal import Platform
 /// How the chain lies in its file. `sqlite3 chain.sqlite .schema` prints these comments: they are the manual.
 enum Schema {
     /// Raised whenever a table comes, goes or changes its meaning, together with a `Migration` that leads here.
-    static let version = 7
+    static let version = 8
     /// "FTWR", in the file's header: tells a chain from any other SQLite file.
     static let applicationID: Int32 = 0x4654_5752
 
@@ -59,13 +59,9 @@ enum Schema {
             crc INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE "storage_rows"( -- The latest storage slots of contracts; zero values have no row.
-            address BLOB NOT NULL,
-            slot BLOB NOT NULL, -- big-endian without leading zeros, like value
-            value BLOB NOT NULL,
-            crc INTEGER NOT NULL,
-            PRIMARY KEY (address, slot)
-        ) STRICT, WITHOUT ROWID;
+        \(slots)
+
+        \(slotViews)
 
         CREATE TABLE code( -- Contract code by its keccak256.
             hash BLOB PRIMARY KEY,
@@ -84,23 +80,13 @@ enum Schema {
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX account_history_by_address ON account_history(address, height);
 
-        CREATE TABLE storage_history( -- As account_history, for storage slots.
-            height INTEGER NOT NULL,
-            address BLOB NOT NULL,
-            slot BLOB NOT NULL,
-            value BLOB NOT NULL, -- empty: zero
-            crc INTEGER NOT NULL,
-            PRIMARY KEY (height, address, slot)
-        ) STRICT, WITHOUT ROWID;
-        CREATE INDEX storage_history_by_slot ON storage_history(address, slot, height);
-
         \(stateViews)
 
         CREATE TABLE "trie_rows"( -- The rows of trie_nodes that are not in account_trie_rows.
             owner BLOB NOT NULL, -- empty: the account trie; 0: the storage of block hashes (EIP-2935); else
                 -- keccak256 of the address whose storage it is
             path BLOB NOT NULL, -- nibbles packed in bytes, then a byte with their number
-            node BLOB NOT NULL, -- RLP
+            node BLOB NOT NULL, -- RLP or, if the first byte is 1, a bucket: all keys and values below the path
             PRIMARY KEY (owner, path)
         ) STRICT, WITHOUT ROWID;
 
@@ -157,6 +143,40 @@ enum Schema {
             crc INTEGER NOT NULL,
             PRIMARY KEY (height, hash)
         ) STRICT;
+        """
+
+    /// Since version 8. A flush rewrites most pages that have values, so the long keys are on other pages.
+    static let slots: String = """
+        CREATE TABLE slots( -- A number for each storage slot that has a value or history.
+            id INTEGER PRIMARY KEY,
+            address BLOB NOT NULL,
+            slot BLOB NOT NULL, -- big-endian without leading zeros, like values
+            UNIQUE (address, slot)
+        ) STRICT;
+
+        CREATE TABLE slot_values( -- The latest values of slots; zero has no row. Query the view storage instead.
+            id INTEGER PRIMARY KEY,
+            value BLOB NOT NULL,
+            crc INTEGER NOT NULL
+        ) STRICT;
+
+        CREATE TABLE slot_history( -- Query the view storage_history instead.
+            height INTEGER NOT NULL,
+            id INTEGER NOT NULL,
+            value BLOB NOT NULL,
+            crc INTEGER NOT NULL,
+            PRIMARY KEY (height, id)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX slot_history_by_id ON slot_history(id, height);
+        """
+
+    /// Since version 8. Earlier versions have tables with these names and columns.
+    static let slotViews: String = """
+        CREATE VIEW storage_rows AS -- The latest storage slots of contracts. Query the view storage instead.
+            SELECT address, slot, value, crc FROM slots JOIN slot_values USING (id);
+
+        CREATE VIEW storage_history AS -- As account_history, for storage slots. An empty value is zero.
+            SELECT height, address, slot, value, crc FROM slot_history JOIN slots USING (id);
         """
 
     /// Since version 6. With integer keys, SQLite reads and writes these rows a third faster.
@@ -220,7 +240,7 @@ enum Schema {
             owner BLOB NOT NULL,
             path BLOB NOT NULL,
             height INTEGER NOT NULL,
-            node BLOB NOT NULL, -- RLP or, if the first byte is 0, a delta against the node's next version
+            node BLOB NOT NULL, -- as in trie_nodes; empty: none; first byte 0: a delta against the next version
             PRIMARY KEY (segment, owner, path, height)
         ) STRICT, WITHOUT ROWID;
 

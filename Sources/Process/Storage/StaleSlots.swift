@@ -38,7 +38,7 @@ struct StaleSlots {
                         let value: UInt256 = try tables.state.word(address, slot)
                         try tables.history.write(
                             StateChanges.StorageChange(address: address, slot: slot, before: value, after: 0),
-                            at: height)
+                            id: tables.state.slotID(address, slot), at: height)
                     }
                     try tables.state.write(0, at: address, slot)
                     count += 1

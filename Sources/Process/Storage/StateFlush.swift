@@ -22,7 +22,7 @@ final class StateFlush {
     /// The consecutive ranges of row numbers.
     private let parts: [(part: Part, rows: Range<Int>)]
 
-    private enum Part { case accounts, slots, nodes, transactions, addresses, blocks }
+    private enum Part { case accounts, slotIDs, slots, nodes, transactions, addresses, blocks }
 
     /// An element of one of a block's lists.
     private struct Entry<Key> {
@@ -35,18 +35,23 @@ final class StateFlush {
     private lazy var slots: [Entry<StateStore.StorageKey>] = sortedEntries { block in
         block.changes.storage.map { StateStore.StorageKey(address: $0.address, slot: $0.slot) }
     }
+    /// One for each of `slots`, as far as they have been looked up.
+    private var slotIDs: [Int64] = []
+    /// The indices of `slots`, in the order of their numbers.
+    private var slotOrder: [Int] = []
     private lazy var transactions: [Entry<UInt64>] = sortedEntries { $0.transactions.map(\.prefix) }
     private lazy var addresses: [AddressEntry] = blocks.flatMap(\.addressEntries).sortedByAddress()
     private var addressSegment: Height?
-    private lazy var nodeOrder: [[TrieKey: Bytes?].Index] = nodes.indices
-        .map { (rank: nodes[$0].key.rank, index: $0) }.sorted { $0.rank < $1.rank }.map(\.index)
+    private lazy var tries: TrieWrites = TrieWrites(nodes)
 
     /// - Parameter nodes: The last value of each trie node that `blocks` have changed.
     init(to target: TrieHistoryTables.Checkpoint, blocks: [RecentBlock], nodes: [TrieKey: Bytes?], _ tables: Tables) {
         (self.target, self.blocks, self.nodes, self.tables) = (target, blocks, nodes, tables)
+        let slotCount: Int = blocks.reduce(0) { $0 + $1.changes.storage.count }
         let counts: [(Part, Int)] = [
             (.accounts, blocks.reduce(0) { $0 + $1.changes.accounts.count }),
-            (.slots, blocks.reduce(0) { $0 + $1.changes.storage.count }),
+            (.slotIDs, slotCount),
+            (.slots, slotCount),
             (.nodes, nodes.count),
             (.transactions, blocks.reduce(0) { $0 + $1.transactions.count }),
             (.addresses, blocks.reduce(0) { $0 + $1.addressEntries.count }),
@@ -62,15 +67,17 @@ final class StateFlush {
 
     /// Writes these rows in the open transaction. With the last one, the file has the state of `target`.
     ///
-    /// - Parameter cachedNode: A node as it was before the flush, if that is known without the file.
-    func write(_ rows: Range<Int>, cachedNode: (TrieKey) -> Bytes??) throws(StorageError) {
+    /// - Returns: The end of what it has written. That is a little above `rows` if they end within a bucket of a trie.
+    func write(_ rows: Range<Int>) throws(StorageError) -> Int {
+        var end: Int = rows.upperBound
         for (part, all) in parts where all.overlaps(rows) {
             let shared: Range<Int> = rows.clamped(to: all)
             let range: Range<Int> = shared.lowerBound - all.lowerBound..<shared.upperBound - all.lowerBound
             switch part {
             case .accounts: try writeAccounts(range)
+            case .slotIDs: try numberSlots(range)
             case .slots: try writeSlots(range)
-            case .nodes: try writeNodes(range, cachedNode)
+            case .nodes: end = max(end, try all.lowerBound + writeNodes(range))
             case .transactions: try writeTransactions(range)
             case .addresses: try writeAddresses(range)
             case .blocks: try writeCodeAndLogs(range)
@@ -84,6 +91,7 @@ final class StateFlush {
         } else if rows.lowerBound == 0 {
             try tables.meta.set(.flushHeight, target.height)
         }
+        return end
     }
 
     /// Entries with the same key stay in the order of their blocks.
@@ -109,28 +117,37 @@ final class StateFlush {
         }
     }
 
-    private func writeSlots(_ range: Range<Int>) throws(StorageError) {
+    private func numberSlots(_ range: Range<Int>) throws(StorageError) {
         let entries: [Entry<StateStore.StorageKey>] = slots
+        // The numbers of a failed transaction are void.
+        slotIDs.removeSubrange(range.lowerBound...)
+        slotOrder = []
         for row in range {
-            let block: RecentBlock = blocks[entries[row].block]
-            let change: StateChanges.StorageChange = block.changes.storage[entries[row].index]
-            try tables.history.write(change, at: block.height)
-            guard row + 1 == entries.count || entries[row + 1].key != entries[row].key else { continue }
-            try tables.state.write(change.after, at: change.address, change.slot)
+            let key: StateStore.StorageKey = entries[row].key
+            let isRepeated: Bool = row > 0 && entries[row - 1].key == key
+            slotIDs.append(try isRepeated ? slotIDs[row - 1] : tables.state.slotID(key.address, key.slot))
         }
     }
 
-    private func writeNodes(_ range: Range<Int>, _ cachedNode: (TrieKey) -> Bytes??) throws(StorageError) {
-        let segment: Int64 = try tables.trieHistory.segment(for: target.moment, rowCount: nodes.count)
-        for index in nodeOrder[range] {
-            let (key, node) = nodes[index]
-            let columns: TrieColumns = key.columns
-            let earlier: Bytes? = if let cached = cachedNode(key) { cached } else { try tables.state.node(at: columns) }
-            guard earlier != node else { continue }
-            if let earlier {
-                try tables.trieHistory.write(earlier, at: columns, in: segment, below: target.moment, before: node)
-            }
-            try tables.state.write(node, at: columns)
+    private func writeSlots(_ range: Range<Int>) throws(StorageError) {
+        let entries: [Entry<StateStore.StorageKey>] = slots
+        let ids: [Int64] = slotIDs
+        if slotOrder.isEmpty { slotOrder = ids.indices.sorted { (ids[$0], $0) < (ids[$1], $1) } }
+        for row in slotOrder[range] {
+            let block: RecentBlock = blocks[entries[row].block]
+            let change: StateChanges.StorageChange = block.changes.storage[entries[row].index]
+            try tables.history.write(change, id: ids[row], at: block.height)
+            guard row + 1 == ids.count || ids[row + 1] != ids[row] else { continue }
+            try tables.state.write(change.after, at: change.address, change.slot, id: ids[row])
+        }
+    }
+
+    private func writeNodes(_ range: Range<Int>) throws(StorageError) -> Int {
+        let moment: Height = target.moment
+        let segment: Int64 = try tables.trieHistory.segment(for: moment, rowCount: nodes.count)
+        return try tries.write(range, over: tables.state) { [tables] columns, old, new throws(StorageError) in
+            try tables.trieHistory.keep(old, at: columns, in: segment, below: moment, before: new)
+            try tables.state.write(new, at: columns)
         }
     }
 
@@ -162,7 +179,7 @@ final class StateFlush {
 extension RecentBlock {
     /// What it adds to a flush, apart from trie nodes, which blocks share.
     var rowCount: Int {
-        changes.accounts.count + changes.storage.count + transactions.count + addressEntries.count + otherRowCount
+        changes.accounts.count + 2 * changes.storage.count + transactions.count + addressEntries.count + otherRowCount
     }
 
     /// For its code and logs. At least 1, so that no flush is empty.

@@ -21,6 +21,7 @@ final class StateStore {
     private var accounts: WriteBehind<Address, Account?>
     private var slots: WriteBehind<StorageKey, UInt256>
     private var nodes: WriteBehind<TrieKey, Bytes?>
+    private let lastBucket: StoredTries.LastBucket = .init()
     private var codes: WriteBehind<Hash32, Bytes> = WriteBehind(cleanCostMax: ChainStore.cachedCodeBytesMax) {
         StateStore.entryBytes + $0.count
     }
@@ -118,7 +119,7 @@ final class StateStore {
             return node
         }
         let node = try database.reading { () throws(StorageError) in
-            try StoredTries(latestIn: file).node(hash, at: key.path, in: key.owner)
+            try StoredTries(latestIn: file, lastBucket: lastBucket).node(hash, at: key.path, in: key.owner)
         }
         nodes.remember(node, for: key)
         return node
@@ -177,14 +178,16 @@ final class StateStore {
     /// - Parameter writeMore: Writes what must be there with it or not at all.
     func flush(with writeMore: () throws(StorageError) -> Void = {}) throws(StorageError) {
         if let activeFlush {
-            try database.transaction { () throws(StorageError) in try write(activeFlush, upTo: activeFlush.rowCount) }
+            try database.transaction { () throws(StorageError) in
+                _ = try write(activeFlush, upTo: activeFlush.rowCount)
+            }
             try finish(activeFlush)
         }
         guard canBeginFlush else { return }
         let flush: StateFlush = nextFlush
         try database.transaction { () throws(StorageError) in
             try writeMore()
-            try write(flush, upTo: flush.rowCount)
+            _ = try write(flush, upTo: flush.rowCount)
         }
         freeze()
         try finish(flush)
@@ -200,17 +203,24 @@ final class StateStore {
     func continueFlush(rowsMax: Int) throws(StorageError) {
         guard let flush = activeFlush else { return }
         let end: Int = flush.writtenCount + min(rowsMax, flush.rowCount - flush.writtenCount)
-        try database.transaction(isSynced: false) { () throws(StorageError) in try write(flush, upTo: end) }
-        flush.writtenCount = end
+        flush.writtenCount = try database.transaction(isSynced: false) { () throws(StorageError) in
+            try write(flush, upTo: end)
+        }
         if end == flush.rowCount { try finish(flush) }
     }
 
     func continuePruning(rowsMax: Int) throws(StorageError) {
         guard isPruningDue else { return }
         isPruningDue = try database.transaction(isSynced: false) { () throws(StorageError) in
-            try tables.prune(below: recent.window, rowsMax: rowsMax)
+            try prune(rowsMax: rowsMax)
         }
     }
+
+    private func prune(rowsMax: Int) throws(StorageError) -> Bool {
+        try tables.prune(below: recent.window, rowsMax: rowsMax, isBeingFlushed: isFlushing)
+    }
+
+    func isFlushing(_ slot: StorageKey) -> Bool { slots.isFrozen(slot) }
 
     private var nextFlush: StateFlush {
         StateFlush(
@@ -225,9 +235,11 @@ final class StateStore {
         pending = Totals()
     }
 
-    private func write(_ flush: StateFlush, upTo end: Int) throws(StorageError) {
-        try flush.write(flush.writtenCount..<end) { nodes.stored($0) }
-        if end == flush.rowCount { isPruningDue = try tables.prune(below: recent.window, rowsMax: ChainStore.stepRows) }
+    /// - Returns: See `StateFlush.write`.
+    private func write(_ flush: StateFlush, upTo end: Int) throws(StorageError) -> Int {
+        let reached: Int = try flush.write(flush.writtenCount..<end)
+        if end == flush.rowCount { isPruningDue = try prune(rowsMax: ChainStore.stepRows) }
+        return reached
     }
 
     private func finish(_ flush: StateFlush) throws(StorageError) {
@@ -339,18 +351,17 @@ final class StateStore {
     ) throws(StorageError) {
         let checkpoint = try tables.trieHistory.checkpoint(through: target)
         let kept = checkpoint?.moment ?? 0
-        // A node that was made since has no version before, so that it would seem to have been there.
-        let isKnown = checkpoint?.height == target
-        let sorted = nodes.map { (columns: $0.key.columns, node: $0.value) }.sorted { $0.columns < $1.columns }
-        let segment = try tables.trieHistory.segment(for: moment, rowCount: isKnown ? 0 : sorted.count)
-        for (columns, node) in sorted {
-            let latest = try tables.state.node(at: columns)
+        let writes: TrieWrites = TrieWrites(nodes)
+        let segment = try tables.trieHistory.segment(
+            for: moment, rowCount: checkpoint?.height == target ? 0 : writes.count)
+        try writes.write(0..<writes.count, over: tables.state) { [tables] columns, latest, row throws(StorageError) in
             let earlier = try tables.trieHistory.node(at: columns, kept, latest: latest)
             try tables.trieHistory.forget(columns, after: kept)
-            if !isKnown, let earlier, earlier != node {
-                try tables.trieHistory.write(earlier, at: columns, in: segment, below: moment, before: node)
+            // Even the same trie can have other rows than at its checkpoint.
+            if earlier != row {
+                try tables.trieHistory.write(earlier, at: columns, in: segment, below: moment, before: row)
             }
-            try tables.state.write(node, at: columns)
+            try tables.state.write(row, at: columns)
         }
     }
 }

@@ -1,4 +1,3 @@
-internal import Crypto
 public import EVM
 public import Primitives
 public import Trie
@@ -47,23 +46,5 @@ public struct StoredLedger: LedgerReader {
     /// Nodes are kept by path, latest only: after the chain has moved on they answer for another state.
     private func checkCurrent() throws(StorageError) {
         guard store.height == height else { throw .staleLedger(height: height, head: store.height) }
-    }
-}
-
-extension Tables {
-    /// The node at `key` of the stored tries, which must hash to `hash`.
-    func checkedNode(_ hash: Hash32, at key: TrieKey) throws(StorageError) -> Bytes {
-        try check(state.node(key), hash, at: key)
-    }
-
-    /// Gives `node` back if it is there and hashes to `hash`.
-    func check(_ node: Bytes?, _ hash: Hash32, at key: TrieKey) throws(StorageError) -> Bytes {
-        let found = node.map { keccak256($0) }
-        guard let node, found == hash else {
-            throw .corrupted(
-                path: path, what: "trie node of \(key.owner?.short ?? "accounts")", expected: hash.hex,
-                found: found?.hex ?? "none")
-        }
-        return node
     }
 }

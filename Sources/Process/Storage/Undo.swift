@@ -83,32 +83,3 @@ struct Undo {
         }
     }
 }
-
-/// The tries as the file has them, at one of their checkpoints.
-struct StoredTries: TrieNodeSource {
-    let tables: Tables
-    /// The moment of the checkpoint; nil for the latest one, of which nothing has changed.
-    private let past: Height?
-
-    /// The tries at the flushed height.
-    init(latestIn view: StoreView) throws(StorageError) {
-        tables = view.tables
-        let height: Height = view.flushedHeight
-        past = try height < view.historyHeight ? height + tables.trieHistory.lead(at: height) : nil
-    }
-
-    init(at checkpoint: TrieHistoryTables.Checkpoint, in view: StoreView) {
-        (tables, past) = (view.tables, checkpoint.height < view.historyHeight ? checkpoint.moment : nil)
-    }
-
-    func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StorageError) -> Bytes {
-        let key = TrieKey(owner, path)
-        guard let past else { return try tables.checkedNode(hash, at: key) }
-        let columns = key.columns
-        let latest = try tables.state.node(at: columns)
-        // For an unchanged node this saves a probe of every later segment.
-        if let latest, keccak256(latest) == hash { return latest }
-        let node = try tables.trieHistory.node(at: columns, past, latest: latest)
-        return try tables.check(node, hash, at: key)
-    }
-}

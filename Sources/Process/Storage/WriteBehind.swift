@@ -33,8 +33,8 @@ struct WriteBehind<Key: Hashable, Value> {
         return value
     }
 
-    /// The file's value before the current flush, if it is cached.
-    func stored(_ key: Key) -> Value? { young[key] ?? old[key] }
+    /// Whether the current flush writes this key.
+    func isFrozen(_ key: Key) -> Bool { frozen[key] != nil }
 
     /// Notes a value that the file does not have.
     mutating func change(_ key: Key, to value: Value) {

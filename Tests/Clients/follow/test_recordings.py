@@ -90,7 +90,8 @@ class RecordingTests(unittest.TestCase):
         with contextlib.closing(sqlite3.connect(path)) as store, store:
             slots = store.execute("SELECT * FROM storage").fetchall()
             store.execute("DELETE FROM meta WHERE key = 'stale_slots'")
-            store.execute("INSERT INTO storage_rows VALUES (?, ?, ?, ?)", (b"\x77" * 20, *slots[0][1:]))
+            number = store.execute("INSERT INTO slots(address, slot) VALUES (?, ?)", (b"\x77" * 20, slots[0][1])).lastrowid
+            store.execute("INSERT INTO slot_values VALUES (?, ?, ?)", (number, *slots[0][2:]))
         self.assertEqual(0, self.follow("goquorum-qbft-contract").returncode)
         with contextlib.closing(sqlite3.connect(path)) as store:
             self.assertEqual(slots, store.execute("SELECT * FROM storage").fetchall())

@@ -148,7 +148,13 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "DELETE FROM account_history WHERE height = 3") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 1)
         },
-        Wound(sql: "UPDATE storage_rows SET value = x'77'") { view, _ in
+        Wound(sql: "UPDATE slots SET id = id + 1000; UPDATE slot_values SET id = id + 1001") { view, _ in
+            _ = try view.storage(TestChain.contract, 3, at: 4)
+        },
+        Wound(sql: "UPDATE slot_history SET value = x'77'") { view, _ in
+            _ = try view.storage(SystemAddress.history, 2, at: 1)
+        },
+        Wound(sql: "UPDATE slot_values SET value = x'77'") { view, _ in
             _ = try view.storage(TestChain.contract, 3, at: 4)
         },
         Wound(sql: "UPDATE code SET code = x'77'") { view, _ in _ = try view.code(keccak256([0x60, 0x00])) },

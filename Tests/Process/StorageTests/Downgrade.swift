@@ -1,9 +1,101 @@
+import Chain
+import Crypto
+import EVM
 import Primitives
+import Trie
+import Validation
 
 @testable import Storage
 
+/// The stored nodes on the way to each of these accounts and slots.
+func allNodes(
+    of source: some TrieNodeSource, root: Hash32, slots: [(Address, [UInt256])]
+) throws -> [TrieKey: Bytes] {
+    let recorder = PathRecorder(source)
+    for (address, slots) in slots {
+        let owner: Hash32 = keccak256(address)
+        guard let leaf = try MerkleTrie.value(of: owner, root: root, owner: nil, source: recorder) else { continue }
+        let storageRoot: Hash32 = try AccountLeaf(rlp: leaf).storageRoot
+        for slot in slots {
+            _ = try MerkleTrie.value(of: keccak256(slot.hash), root: storageRoot, owner: owner, source: recorder)
+        }
+    }
+    return recorder.nodes
+}
+
+private final class PathRecorder<Base: TrieNodeSource>: TrieNodeSource {
+    private let base: Base
+    private(set) var nodes: [TrieKey: Bytes] = [:]
+
+    init(_ base: Base) { self.base = base }
+
+    func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(Base.Failure) -> Bytes {
+        let key: TrieKey = TrieKey(owner, path)
+        if let known = nodes[key] { return known }
+        let node: Bytes = try base.node(hash, at: path, in: owner)
+        nodes[key] = node
+        return node
+    }
+}
+
 extension Database {
-    static let toVersion5 = """
+    static let slotsOfVersion7: String = """
+        CREATE TEMP TABLE words AS SELECT * FROM storage_rows;
+        CREATE TEMP TABLE changes AS SELECT * FROM storage_history;
+        DROP VIEW storage_rows; DROP VIEW storage_history;
+        DROP TABLE slots; DROP TABLE slot_values; DROP TABLE slot_history;
+        CREATE TABLE storage_rows(
+            address BLOB NOT NULL, slot BLOB NOT NULL, value BLOB NOT NULL, crc INTEGER NOT NULL,
+            PRIMARY KEY (address, slot)
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE storage_history(
+            height INTEGER NOT NULL, address BLOB NOT NULL, slot BLOB NOT NULL, value BLOB NOT NULL,
+            crc INTEGER NOT NULL, PRIMARY KEY (height, address, slot)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX storage_history_by_slot ON storage_history(address, slot, height);
+        INSERT INTO storage_rows SELECT * FROM words; INSERT INTO storage_history SELECT * FROM changes;
+        DROP TABLE words; DROP TABLE changes;
+        UPDATE meta SET value = 7 WHERE key = 'schema_version';
+        """
+
+    /// Rewrites a store the way version 7 wrote it, with a row for each trie node. No flush may be under way.
+    func downgradeToVersion7() throws {
+        let tables: Tables = Tables(self)
+        let view: StoreView = StoreView(tables: tables, recent: [], flushedHeight: try tables.meta.state().height)
+        var tries: [(moment: Height, nodes: [TrieKey: Bytes])] = []
+        var next: Height = 0
+        while let checkpoint = try tables.trieHistory.checkpoint(from: next) {
+            let slots: [(Address, [UInt256])] = try view.addresses(at: checkpoint.height, countMax: 9_999).map {
+                ($0, try view.slots(of: $0, at: checkpoint.height, countMax: 9_999))
+            }
+            let source: StoredTries = StoredTries(at: checkpoint, in: view)
+            tries.append((checkpoint.moment, try allNodes(of: source, root: checkpoint.root, slots: slots)))
+            next = checkpoint.height + 1
+        }
+        try letGo()
+        try execute(
+            """
+            BEGIN; DELETE FROM trie_rows; DELETE FROM account_trie_rows;
+            DELETE FROM trie_deltas; DELETE FROM trie_segments
+            """)
+        for (earlier, later) in zip(tries, tries.dropFirst()) {
+            let segment: Int64 = try tables.trieHistory.segment(for: later.moment, rowCount: 0)
+            for (key, node) in earlier.nodes where later.nodes[key] != node {
+                try tables.trieHistory.write(
+                    node, at: key.columns, in: segment, below: later.moment, before: later.nodes[key])
+            }
+        }
+        for (key, node) in tries[tries.count - 1].nodes { try tables.state.write(node, at: key.columns) }
+        try execute("\(Self.slotsOfVersion7) COMMIT")
+    }
+
+    func downgrade(to version: Int) throws {
+        try downgradeToVersion7()
+        if version <= 5 { try execute(Self.toVersion5) }
+        if version <= 4 { try downgradeFromVersion5() }
+    }
+
+    private static let toVersion5 = """
         DROP TABLE replay; DROP TABLE address_transactions;
         DROP VIEW accounts; ALTER TABLE account_rows RENAME TO accounts;
         DROP VIEW storage; ALTER TABLE storage_rows RENAME TO storage;
@@ -13,9 +105,9 @@ extension Database {
         """
 
     /// Rewrites a store the way version 4 wrote it.
-    func downgradeToVersion4() throws {
+    private func downgradeFromVersion5() throws {
         let tables = Tables(self)
-        try execute("BEGIN; \(Self.toVersion5) \(Migration.trieHistory)")
+        try execute("BEGIN; \(Migration.trieHistory)")
         try writeTrieHistoryOfVersion4(tables)
         let update = prepare("UPDATE blocks SET header = ?2, extension = ?3, certificate = ?4 WHERE height = ?1")
         for height in 0...(try tables.blocks.headHeight() ?? 0) {

@@ -34,7 +34,7 @@ struct `A store of an earlier version` {
     }
 
     /// The name of a file with the first blocks of `grown`, whose state is written up to one of them only.
-    func store(_ aging: String, blocks: Int = 9, flushed: Int = 6, isVersion5: Bool = false) throws -> (
+    func store(_ aging: String, blocks: Int = 9, flushed: Int = 6, version: Int = 4) throws -> (
         name: String, chain: TestChain
     ) {
         let chain = try Self.grown.get()
@@ -45,7 +45,7 @@ struct `A store of an earlier version` {
             try store.append(block)
             if block.number == Height(flushed) { try store.flush() }
         }
-        try isVersion5 ? store.database.execute(Database.toVersion5) : store.database.downgradeToVersion4()
+        try store.database.downgrade(to: version)
         try store.database.execute(aging)
         let copy = scratch.fresh("copy.sqlite")
         try scratch.copyDatabase(name, to: copy)
@@ -97,9 +97,9 @@ struct `A store of an earlier version` {
 
     /// Copies what a killed process leaves behind at each progress report, with as much of the unfinished transaction on
     /// disk as SQLite ever puts there.
-    @Test(arguments: [2, 4])
+    @Test(arguments: [2, 4, 7])
     func `is as before where its conversion was interrupted, and is converted by the next start`(version: Int) throws {
-        let (name, chain) = try store(version == 2 ? Self.aging(hasPastTries: true) : "")
+        let (name, chain) = try store(version == 2 ? Self.aging(hasPastTries: true) : "", version: max(version, 4))
         let database = try Database(path: scratch[name], mode: .owner)
         try database.execute("PRAGMA cache_size = 1")
         var copies: [Result<String, any Error>] = []
@@ -110,13 +110,13 @@ struct `A store of an earlier version` {
                 copies.append(Result { try scratch.copyDatabase(name, to: copy) }.map { copy })
             })
         _ = try Migration.run(on: database, context)
-        #expect(copies.count == 6)
+        #expect(copies.count == (version == 7 ? 3 : 8))
         for copy in copies { try expectConversion(of: copy.get(), chain, from: version) }
     }
 
-    @Test(arguments: [4, 5])
+    @Test(arguments: [4, 5, 7])
     func `is as before wherever the disk filled up during its conversion`(version: Int) throws {
-        let (name, chain) = try store("VACUUM", isVersion5: version == 5)
+        let (name, chain) = try store("VACUUM", version: version)
         let database = try Database(path: scratch[name], mode: .owner)
         let context = Migration.Context(compression: { BlockCompression(chain.genesis) }, report: { _ in })
         let pages = try #require(Int(database.text("PRAGMA page_count") ?? ""))

@@ -28,7 +28,7 @@ struct `The tries of past blocks` {
         try scratch.copyDatabase(String(store.path.dropFirst(scratch.path.count + 1)), to: copy)
         if let sql {
             let database = try Database(path: scratch[copy], mode: .owner)
-            try database.downgradeToVersion4()
+            try database.downgrade(to: 4)
             try database.execute(sql)
         }
         let store = try open(chain, copy)

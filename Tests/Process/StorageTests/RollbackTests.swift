@@ -95,6 +95,7 @@ struct `A chain that goes on from a block of its past` {
         func rows() throws -> Int {
             let tables = [
                 "blocks", "transactions", "accounts", "storage", "account_history", "trie_nodes", "trie_deltas",
+                "slots",
             ]
             return try tables.reduce(0) { sum, table in
                 sum + (try #require(Int(store.database.text("SELECT count(*) FROM \(table)") ?? "")))

@@ -58,10 +58,10 @@ struct StateFlushTests {
     }
 
     /// The file has the state of block 3, and blocks 4 to 7 are being flushed.
-    private func flushingStore(_ chain: inout TestChain) throws -> ChainStore {
+    private func flushingStore(_ chain: inout TestChain, transfers: Int = 5) throws -> ChainStore {
         let store = try tries.open(chain)
         for height in 1...7 {
-            try store.append(chain.grow(transfers: 5, calling: TestChain.emitters))
+            try store.append(chain.grow(transfers: transfers, calling: TestChain.emitters))
             if height == 3 { try store.flush() }
         }
         store.state.beginFlush()
@@ -121,7 +121,7 @@ struct StateFlushTests {
 
     @Test func `a step that the disk refuses is repeated`() throws {
         var chain = try TestChain(seed: 4)
-        let store = try flushingStore(&chain)
+        let store = try flushingStore(&chain, transfers: 50)
         try store.database.execute("PRAGMA max_page_count = 1")
         #expect(throws: StorageError.diskFull(path: store.path)) {
             while store.state.activeFlush != nil { try store.state.continueFlush(rowsMax: 7) }
@@ -154,11 +154,12 @@ struct StateFlushTests {
         try tries.expectProofs(store, chain, at: [0, chain.head.number - 1, chain.head.number])
     }
 
-    @Test func `a command can read a store that was not migrated`() throws {
+    @Test(arguments: [5, 7])
+    func `a command can read a store that was not migrated`(version: Int) throws {
         var chain = try TestChain(seed: 6)
         let store = try flushingStore(&chain)
         try store.flush()
-        try store.database.execute(Database.toVersion5)
+        try store.database.downgrade(to: version)
         let (reader, address) = (try StoreReader(path: store.path), chain.addresses[0])
         try expectStates(reader, chain, through: 7)
         let leaf = try reader.read { (view) throws(StorageError) in try view.proof(of: address, slots: [], at: 5).leaf }

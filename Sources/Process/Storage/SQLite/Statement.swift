@@ -121,6 +121,18 @@ final class Statement {
         while try step() {}
     }
 
+    /// Runs an INSERT into a table with row ids, and returns the new one.
+    func insertRow() throws(StorageError) -> Int64 {
+        try run()
+        return unsafe sqlite3_last_insert_rowid(connection.pointer)
+    }
+
+    /// Runs a statement that gives no rows, and returns whether it has changed any.
+    func runAndCheckChange() throws(StorageError) -> Bool {
+        try run()
+        return unsafe sqlite3_changes(connection.pointer) > 0
+    }
+
     /// What `read` makes of the first row, or nil where there is none.
     func first<Result>(_ read: (Statement) throws(StorageError) -> Result) throws(StorageError) -> Result? {
         defer { reset() }

@@ -9,6 +9,7 @@ final class HistoryTables {
     private let changedAccounts, changedSlots, nextSlot: Statement
     private let accountChangeBelow, slotChangeBelow: Statement
     private let forgetAccounts, forgetSlots: Statement
+    private let emptySlots, readUnusedSlot, deleteSlot: Statement
     /// For each of the two tables: the height that a number of its oldest rows reach, and the deletion up to a height.
     private let pruning: [(reach: Statement, delete: Statement)]
 
@@ -20,10 +21,7 @@ final class HistoryTables {
             VALUES (?1, ?2, ?3, ?4, ?5, ?6)
             """)
         writeSlot = database.prepare(
-            """
-            INSERT OR REPLACE INTO storage_history(height, address, slot, value, crc)
-            VALUES (?1, ?2, ?3, ?4, ?5)
-            """)
+            "INSERT OR REPLACE INTO slot_history(height, id, value, crc) VALUES (?1, ?2, ?3, ?4)")
         accountAbove = database.prepare(
             """
             SELECT nonce, balance, code_hash, crc, height FROM account_history
@@ -43,10 +41,18 @@ final class HistoryTables {
         accountChangeBelow = database.prepare(
             "SELECT height FROM account_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
         slotChangeBelow = database.prepare(
-            "SELECT height FROM storage_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
+            "SELECT height FROM slot_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
         forgetAccounts = database.prepare("DELETE FROM account_history WHERE height > ?1")
-        forgetSlots = database.prepare("DELETE FROM storage_history WHERE height > ?1")
-        pruning = ["account_history", "storage_history"].map { table in
+        forgetSlots = database.prepare("DELETE FROM slot_history WHERE height > ?1")
+        emptySlots = database.prepare(
+            """
+            SELECT id FROM slot_history AS this WHERE height > ?1 AND height <= ?2
+            AND NOT EXISTS (SELECT 1 FROM slot_values WHERE id = this.id)
+            """)
+        readUnusedSlot = database.prepare(
+            "SELECT address, slot FROM slots WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM slot_history WHERE id = ?1)")
+        deleteSlot = database.prepare("DELETE FROM slots WHERE id = ?1")
+        pruning = ["account_history", "slot_history"].map { table in
             (
                 database.prepare("SELECT height FROM \(table) WHERE height <= ?1 ORDER BY height LIMIT 1 OFFSET ?2"),
                 database.prepare("DELETE FROM \(table) WHERE height <= ?1")
@@ -59,27 +65,54 @@ final class HistoryTables {
         try writeAccount.bind(change.before, from: 3, of: change.address, at: height).run()
     }
 
-    func write(_ change: StateChanges.StorageChange, at height: Height) throws(StorageError) {
-        writeSlot.bind(1, height).bind(2, change.address).bind(3, word: change.slot)
-        try writeSlot.bind(change.before, from: 4, of: change.address, change.slot, at: height).run()
+    func write(_ change: StateChanges.StorageChange, id: Int64, at height: Height) throws(StorageError) {
+        writeSlot.bind(1, height).bind(2, id)
+        try writeSlot.bind(change.before, from: 3, of: change.address, change.slot, at: height).run()
     }
 
-    /// Forgets what blocks above `height` have changed.
+    /// Forgets what blocks above `height` have changed. Their values must be undone, and no flush under way.
     func forget(above height: Height) throws(StorageError) {
+        let ids: Set<Int64> = try emptySlotIDs(above: height, through: .max >> 1)
         try forgetAccounts.bind(1, height).run()
         try forgetSlots.bind(1, height).run()
+        try releaseUnused(ids) { _ in false }
     }
 
     /// Forgets what the oldest blocks up to `height` have changed: whole blocks, until a table has lost `rowsMax` rows.
     ///
+    /// - Parameter isBeingFlushed: Such a slot keeps its number, which the flush may have read already.
     /// - Returns: The last of those blocks. Its state can still be read.
-    func forget(through height: Height, rowsMax: Int) throws(StorageError) -> Height {
+    func forget(
+        through height: Height, rowsMax: Int, isBeingFlushed: (StateStore.StorageKey) -> Bool
+    ) throws(StorageError) -> Height {
         var last = height
         for (reach, _) in pruning {
             last = try reach.bind(1, last).bind(2, Int64(rowsMax)).first { $0.uint64(0) } ?? last
         }
+        let ids: Set<Int64> = try emptySlotIDs(above: 0, through: last)
         for (_, delete) in pruning { try delete.bind(1, last).run() }
+        try releaseUnused(ids, except: isBeingFlushed)
         return last
+    }
+
+    /// The slots that these blocks have changed, and that are zero now.
+    private func emptySlotIDs(above height: Height, through last: Height) throws(StorageError) -> Set<Int64> {
+        var ids: Set<Int64> = []
+        try emptySlots.bind(1, height).bind(2, last).rows { row in
+            ids.insert(row.int64(0))
+            return true
+        }
+        return ids
+    }
+
+    /// Deletes the numbers of those empty slots that have no history left.
+    private func releaseUnused(_ ids: Set<Int64>, except isKept: (StateStore.StorageKey) -> Bool) throws(StorageError) {
+        for id in ids.sorted() {
+            let key: StateStore.StorageKey? = try readUnusedSlot.bind(1, id).first { row throws(StorageError) in
+                StateStore.StorageKey(address: try row.address(0), slot: try row.word(1))
+            }
+            if let key, !isKept(key) { try deleteSlot.bind(1, id).run() }
+        }
     }
 
     /// The account after block `height` if a stored block above it changed it; else nil: it is the latest one.

@@ -7,9 +7,10 @@ internal import Trie
 
 /// The latest state as of `meta.state_height`: accounts, storage, code, trie nodes, and where transactions stand.
 final class StateTables {
-    private let path: String
+    let path: String
     private let readAccount, writeAccount, deleteAccount, readAddresses: Statement
     private let readSlot, writeSlot, deleteSlot, readSlots, readWords: Statement
+    private let readSlotID, addSlot: Statement
     private let readCode, writeCode: Statement
     private let readNode, writeNode, deleteNode: Statement
     private let readAccountNode, writeAccountNode, deleteAccountNode: Statement
@@ -25,9 +26,10 @@ final class StateTables {
         deleteAccount = database.prepare("DELETE FROM account_rows WHERE address = ?1")
         readAddresses = database.prepare("SELECT address FROM account_rows LIMIT ?1")
         readSlot = database.prepare("SELECT value, crc FROM storage_rows WHERE address = ?1 AND slot = ?2")
-        writeSlot = database.prepare(
-            "INSERT OR REPLACE INTO storage_rows(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
-        deleteSlot = database.prepare("DELETE FROM storage_rows WHERE address = ?1 AND slot = ?2")
+        readSlotID = database.prepare("SELECT id FROM slots WHERE address = ?1 AND slot = ?2")
+        addSlot = database.prepare("INSERT INTO slots(address, slot) VALUES (?1, ?2)")
+        writeSlot = database.prepare("INSERT OR REPLACE INTO slot_values(id, value, crc) VALUES (?1, ?2, ?3)")
+        deleteSlot = database.prepare("DELETE FROM slot_values WHERE id = ?1")
         readSlots = database.prepare("SELECT slot FROM storage_rows WHERE address = ?1 LIMIT ?2")
         readWords = database.prepare(
             "SELECT slot, value, crc FROM storage_rows WHERE address = ?1 AND slot >= ?2 ORDER BY slot")
@@ -112,12 +114,21 @@ final class StateTables {
         return found
     }
 
+    /// The number of a slot, which gets one if it has none. `HistoryTables` takes it back once no row needs it.
+    func slotID(_ address: Address, _ slot: UInt256) throws(StorageError) -> Int64 {
+        if let id = try readSlotID.bind(1, address).bind(2, word: slot).first({ $0.int64(0) }) { return id }
+        return try addSlot.bind(1, address).bind(2, word: slot).insertRow()
+    }
+
     func write(_ value: UInt256, at address: Address, _ slot: UInt256) throws(StorageError) {
+        try write(value, at: address, slot, id: slotID(address, slot))
+    }
+
+    func write(_ value: UInt256, at address: Address, _ slot: UInt256, id: Int64) throws(StorageError) {
         if value.isZero {
-            try deleteSlot.bind(1, address).bind(2, word: slot).run()
+            try deleteSlot.bind(1, id).run()
         } else {
-            writeSlot.bind(1, address).bind(2, word: slot)
-            try writeSlot.bind(value, from: 3, of: address, slot, at: 0).run()
+            try writeSlot.bind(1, id).bind(value, from: 2, of: address, slot, at: 0).run()
         }
     }
 
@@ -138,7 +149,7 @@ final class StateTables {
 
     // MARK: Trie nodes
 
-    /// The node at `key`, unchecked: what it must hash to is known to who asks.
+    /// The node or bucket at `key`, unchecked: what it must hash to is known to who asks.
     func node(_ key: TrieKey) throws(StorageError) -> Bytes? {
         try node(at: key.columns)
     }
@@ -213,9 +224,6 @@ struct TrieKey: QuicklyHashed {
     }
 
     var columns: TrieColumns { TrieColumns(self) }
-
-    /// Orders the nodes of a trie like `columns`, except for very deep ones, and is much faster to compare.
-    var rank: (owner: UInt64, path: UInt64) { (owner?.word0 ?? 0, TrieColumns(TrieKey(nil, path)).pathPrefix) }
 }
 
 /// A `TrieKey` as the table has it, in the table's order.

@@ -23,14 +23,16 @@ final class TrieHistoryTables {
     /// Has the rows from before version 5, and the checkpoints that are added below them.
     static let migratedSegment: Int64 = 0
 
-    private let writeNode, readNodes, findSegment, extendSegment, addSegment: Statement
+    private let writeNode, addNode, readNodes, findSegment, extendSegment, addSegment: Statement
     private let closeSegments, pruneNodes, pruneSegments, pruneCheckpoints, findUnneededSegment: Statement
-    private let writeCheckpoint, nextCheckpoint, lastCheckpoint: Statement
+    private let writeCheckpoint, nextCheckpoint, lastCheckpoint, laterSegment: Statement
     private let forgetNodes, forgetCheckpoints, forgetRollbacks, writeRollback, readLead: Statement
 
     init(_ database: Database) {
         writeNode = database.prepare(
             "INSERT OR REPLACE INTO trie_deltas(segment, owner, path, height, node) VALUES (?1, ?2, ?3, ?4, ?5)")
+        addNode = database.prepare(
+            "INSERT OR IGNORE INTO trie_deltas(segment, owner, path, height, node) VALUES (?1, ?2, ?3, ?4, ?5)")
         readNodes = database.prepare(
             """
             SELECT node FROM trie_segments CROSS JOIN trie_deltas
@@ -38,6 +40,7 @@ final class TrieHistoryTables {
             """)
         findSegment = database.prepare(
             "SELECT id FROM trie_segments WHERE id = (SELECT max(id) FROM trie_segments) AND last = ?1")
+        laterSegment = database.prepare("SELECT last FROM trie_segments ORDER BY id DESC LIMIT 1 OFFSET ?1")
         findUnneededSegment = database.prepare("SELECT id FROM trie_segments WHERE last <= ?1")
         extendSegment = database.prepare(
             """
@@ -93,22 +96,44 @@ final class TrieHistoryTables {
         return id
     }
 
-    /// Keeps the node at `columns` for the checkpoints below `moment`, at which it is replaced.
+    /// Keeps the row at `columns` for the checkpoints below `moment`, at which it is replaced. Nil is no row.
     ///
     /// - Parameter later: What takes its place; nil for nothing, or to keep it whole.
     func write(
-        _ node: Bytes, at columns: TrieColumns, in segment: Int64, below moment: Height, before later: Bytes? = nil
+        _ node: Bytes?, at columns: TrieColumns, in segment: Int64, below moment: Height, before later: Bytes? = nil
     ) throws(StorageError) {
-        var stored = node
+        try bind(node, to: writeNode, at: columns, in: segment, below: moment, before: later).run()
+    }
+
+    /// As `write`, for a row that the flush may have replaced before: after a bucket was split, or if an earlier
+    /// release has begun the flush. The first version then stays, and is encoded against `new`.
+    func keep(
+        _ old: Bytes?, at columns: TrieColumns, in segment: Int64, below moment: Height, before new: Bytes?
+    ) throws(StorageError) {
+        if try bind(old, to: addNode, at: columns, in: segment, below: moment, before: new).runAndCheckChange() {
+            return
+        }
+        try write(node(at: columns, moment - 1, latest: old), at: columns, in: segment, below: moment, before: new)
+    }
+
+    private func bind(
+        _ node: Bytes?, to statement: Statement, at columns: TrieColumns, in segment: Int64, below moment: Height,
+        before later: Bytes?
+    ) -> Statement {
+        var stored = node ?? []
         // A hash chooses the whole versions, because counting the earlier ones would take a read.
         let mixed = (moment &* 0x9e37_79b9_7f4a_7c15) ^ columns.pathPrefix
         let draw = ((mixed ^ (mixed >> 32)) &* 0xd6e8_feb8_6659_fd93) >> 40
-        if let later, !draw.isMultiple(of: Self.versionsPerWholeNode) {
+        if let node, let later, !draw.isMultiple(of: Self.versionsPerWholeNode) {
             let delta = DeltaEncoder(reference: later).encode(node)
             if delta.count < node.count { stored = delta }
         }
-        writeNode.bind(1, segment).bind(2, columns.owner).bind(3, columns.path)
-        try writeNode.bind(4, moment).bind(5, stored).run()
+        statement.bind(1, segment).bind(2, columns.owner).bind(3, columns.path)
+        return statement.bind(4, moment).bind(5, stored)
+    }
+
+    func hasSegments(after moment: Height, moreThan count: Int) throws(StorageError) -> Bool {
+        try laterSegment.bind(1, Int64(count)).first { $0.uint64(0) > moment } ?? false
     }
 
     /// The versions of the node at `columns` from the checkpoint at `moment` on, the earliest first, up to the first whole
@@ -169,7 +194,7 @@ final class TrieHistoryTables {
         for version in try versions(columns, from: moment).reversed() {
             node = Delta.isDelta(version) ? node.flatMap { Delta.decode(version, reference: $0) } : version
         }
-        return node
+        return node?.isEmpty == true ? nil : node
     }
 
     /// Forgets how the node at `columns` was after the checkpoint with this moment.
