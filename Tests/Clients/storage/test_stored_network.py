@@ -170,6 +170,21 @@ class UnfinishedReplays(unittest.TestCase):
                 self.assertEqual(list(network.folder.glob("*/data/replay.rlp")), [])
 
 
+class StoreVersion8(unittest.TestCase):
+    """A contract's slots were written and cleared over several flushes and a rollback, which has split buckets of its trie."""
+
+    def test_old_proofs_stay_after_a_further_block(self):
+        answers = json.loads(gzip.decompress((STORES / "schema8/expected.json.gz").read_bytes()))["answers"]
+        self.assertEqual(len(answers), 12)
+        with Network(council=1, rangers=1) as network:
+            network.replace_with_stored("schema8")
+            self.assertEqual(network.nodes["rn1"].receipt(network.clients[0].pay(DEV1))["status"], 1)
+            for node in network.clients:
+                node("testnet_flushState")
+                for call in answers:
+                    self.assertEqual(node(call["method"], *call["params"]), call["result"], call["params"])
+
+
 class EscrowRefunds(unittest.TestCase):
     """A forced exit has refunded 8 KLAY that account 1 had sent through the bridge of a child's reward token."""
 
