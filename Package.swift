@@ -36,10 +36,19 @@ let basics: [Target] = [
     pure("Compression", uses: ["CZlib", "Primitives"]),
     // The round functions of Keccak and BLAKE2b.
     pure("Permutations", uses: ["CMachine"]),
-    // The same functions compiled for AVX2 and BMI, selected at run time.
-    pure("Accelerated", uses: ["Permutations"]),
+    // The arithmetic that recovers several secp256k1 keys at once, generic over the vector lanes.
+    pure("CurveLanes", uses: ["CMachine", "Primitives", "Permutations"]),
+    // The functions of these two compiled for AVX2 and BMI, selected at run time.
+    pure("Accelerated", uses: ["Permutations", "CurveLanes"]),
+    // The recovery compiled for AVX-512 IFMA.
+    pure("AcceleratedWide", uses: ["CurveLanes"]),
     // Keccak-256 (implemented here), secp256k1 (libsecp256k1), P-256, SHA-256 and RIPEMD-160 (OpenSSL).
-    pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
+    pure(
+        "Crypto",
+        uses: [
+            "COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "CurveLanes", "Accelerated",
+            "AcceleratedWide",
+        ]),
     // Merkle Patricia tries over any node store: roots, proofs, witnesses.
     pure("Trie", uses: ["Primitives", "Crypto"]),
     // BN254 and BLS12-381 for the precompiled contracts: fields, groups, pairings, point evaluation.
@@ -713,7 +722,7 @@ let trials: [Target] = [
 let basicsTests: [Target] = [
     tests("PrimitivesTests", uses: ["Primitives"]),
     tests("LinkModelTests", uses: ["Primitives", "LinkModel"]),
-    tests("CryptoTests", uses: ["Primitives", "Permutations", "Crypto"]),
+    tests("CryptoTests", uses: ["Primitives", "Permutations", "CurveLanes", "Crypto"]),
     tests("TrieTests", uses: ["Primitives", "Crypto", "Trie"]),
     tests("CurvesTests", uses: ["Primitives", "Curves"]),
     tests("HealthTests", uses: ["Primitives", "Health", "Chain", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
@@ -1019,7 +1028,7 @@ extension [SwiftSetting] {
         // Tests spend most of their time in these few, which seldom change. Their assertions stay.
         let hot: [String] = [
             "Primitives", "Journals", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "JSON", "ABI", "EVM",
-            "Wasm", "HTTPHeads", "KZG",
+            "Wasm", "HTTPHeads", "KZG", "CurveLanes", "AcceleratedWide",
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
@@ -1038,8 +1047,9 @@ extension [SwiftSetting] {
             ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Lab", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         // Clang applies these only if the target is x86-64. `#if arch` would test the machine that runs the build.
-        if module == "Accelerated" {
-            always += ["-mbmi", "-mbmi2", "-mavx2"].flatMap { ["-Xcc", "-Xarch_x86_64", "-Xcc", $0] }
+        if module.hasPrefix("Accelerated") {
+            let wide = module == "AcceleratedWide" ? ["-mavx512f", "-mavx512ifma"] : []
+            always += (["-mbmi", "-mbmi2", "-mavx2"] + wide).flatMap { ["-Xcc", "-Xarch_x86_64", "-Xcc", $0] }
             always += ["-Xcc", "-Qunused-arguments"]
         }
         return flags(debug: always + debug, release: always + release) + internalOptions(of: module)

@@ -1,3 +1,4 @@
+public import CurveLanes
 public import Permutations
 
 // On x86-64 this module is compiled for processors with AVX2, BMI1 and BMI2, and may be called only on those. It declares no
@@ -20,5 +21,15 @@ extension Blake2Rows {
     @inline(never)
     public mutating func permuteAccelerated(_ schedule: [FourWords], rounds: UInt32) {
         runRounds(schedule, rounds: rounds)
+    }
+}
+
+extension KeyRecovery {
+    /// Runs up to four recoveries.
+    @inline(never)
+    public static func runAccelerated(
+        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<AffinePoint>
+    ) {
+        unsafe KeyLanes<Field29>.run(recoveries, generators: generators)
     }
 }

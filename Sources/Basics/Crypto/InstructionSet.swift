@@ -4,4 +4,6 @@ import CMachine
 enum InstructionSet {
     /// Whether the module `Accelerated` may be called.
     static let hasAVX2: Bool = firetower_has_avx2()
+    /// Whether the module `AcceleratedWide` may be called.
+    static let hasIFMA: Bool = firetower_has_ifma()
 }

@@ -42,7 +42,7 @@ public struct FourWords: KeccakLane {
     }
 
     @inlinable @inline(__always)
-    static func &+ (left: FourWords, right: FourWords) -> FourWords { FourWords(left.words &+ right.words) }
+    public static func &+ (left: FourWords, right: FourWords) -> FourWords { FourWords(left.words &+ right.words) }
 
     @inlinable @inline(__always)
     public func without(_ other: FourWords) -> FourWords { FourWords(firetower_and_not(words, other.words)) }

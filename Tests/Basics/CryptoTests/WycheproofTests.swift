@@ -31,6 +31,19 @@ struct `Wycheproof ECDSA over secp256k1` {
         }
     }
 
+    @Test(arguments: RecoveryLanes.available)
+    func `the lanes find the library's signer or none`(lanes: RecoveryLanes) throws {
+        let fixed = try Self.vectors("p1363").filter { $0.signature.count == 64 }.map { ($0.signature, $0.digest) }
+        let der = try Self.vectors("bitcoin").compactMap { vector in
+            strictDER(vector.signature).map { ($0, vector.digest) }
+        }
+        let batch = (fixed + der).flatMap { bytes, digest in
+            [0, 1].compactMap { AccountSignature(packed: bytes + [$0], evenV: 0) }
+                .map { SignedDigest($0, digest: digest) }
+        }
+        #expect(lanes.countAgreements(in: batch) > 600)
+    }
+
     /// Valid if recovery by either parity finds the vector's key.
     private func isValid(_ vector: Vector, _ signature: Bytes) -> Bool {
         [false, true].contains { parity in

@@ -9,6 +9,6 @@ struct BenchmarksCommand: ParsableCommand {
         subcommands: [
             EVMCommand.self, CurvesCommand.self, ProofsCommand.self, PoolCommand.self, PastCommand.self,
             ExtendCommand.self,
-            ChainCommand.self, TransfersCommand.self, BlobsCommand.self,
+            ChainCommand.self, TransfersCommand.self, BlobsCommand.self, RecoveryCommand.self,
         ])
 }
