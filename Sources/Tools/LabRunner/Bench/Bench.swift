@@ -166,12 +166,12 @@ public struct Bench: Sendable {
                 _ in
             }.included
             let (height, seconds) = try await sync(network)
-            let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
+            let libraries = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
             let rate = Double(height) / seconds
             report(
                 "a new ranger syncs \(height.counted("block")) with \(transfers.counted("transfer")), including "
-                    + "startup: \(Int(rate).grouped) blocks/s, \(Int(100 * rate / limit)) % of the signature "
-                    + "verification limit (\(Int(limit).grouped))")
+                    + "startup: \(Int(rate).grouped) blocks/s, \(Int(100 * rate / libraries)) % of the rate of the "
+                    + "signature libraries alone (\(Int(libraries).grouped))")
             _ = try await network.stop(network.record.node("rn1"))
         }
     }

@@ -82,7 +82,7 @@ struct MeasuredMachine {
         return Percentiles(durations)
     }
 
-    /// Sets the transfers a second of `work` beside what this machine allows so many nodes.
+    /// Sets the transfers a second of `work` beside the rate at which libsecp256k1 would recover them for so many nodes.
     ///
     /// Cores are slower when all are busy, and those of a shared machine
     /// change their speed from second to second. Looking takes a hundredth of a core.
@@ -100,8 +100,8 @@ struct MeasuredMachine {
         looking.cancel()
         let (best, then) = (recoveries / Double(nodes), await looking.value * Double(cores) / Double(nodes))
         return
-            "\(Int(rate.rounded()).grouped) transfers/s, \(Int(100 * rate / then)) % of the signature verification "
-            + "limit (\(Int(then).grouped) during the run, \(Int(best).grouped) before it)"
+            "\(Int(rate.rounded()).grouped) transfers/s, \(Int(100 * rate / then)) % of the rate of libsecp256k1 "
+            + "alone (\(Int(then).grouped) during the run, \(Int(best).grouped) before it)"
     }
 
     var lines: [String] {
@@ -109,7 +109,7 @@ struct MeasuredMachine {
             "\(processor), \(cores.counted("core")), \(memoryBytes >> 30) GiB",
             "durable append of 128 bytes: \(sync?.summary ?? "not measured")",
             "vote signature verification: \(Duration.decimal(1e6 * Double(cores) / voteChecks, digits: 1)) µs",
-            "transaction signature recovery: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
+            "signature recovery by libsecp256k1: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
         ]
     }
 }
