@@ -138,11 +138,14 @@ public struct Transaction: Sendable {
             signature.s < Transaction.curveOrder
         else { throw .signatureOutOfRange }
         guard signature.isLowS else { throw .highS }
-        if let known = parts.sender.withLock({ $0 }) { return known }
+        if let recoveredSender { return recoveredSender }
         guard let sender = recoverAddress(signature, digest: signingHash) else { throw .unrecoverable }
         remember(sender)
         return sender
     }
+
+    /// The sender, if `recoverSender` has found it already.
+    var recoveredSender: Address? { parts.sender.withLock { $0 } }
 
     func remember(_ sender: Address) { parts.sender.withLock { $0 = sender } }
 

@@ -89,7 +89,7 @@ public struct ValidationRequest: Sendable {
     public let bound: RoundBound
     public let purpose: ValidationPurpose
     /// Senders that this node has recovered before, by transaction hash.
-    public let senders: [Hash32: Address]
+    public var senders: [Hash32: Address]
     /// Those of the sealed block that will be asked for next, whose senders can be recovered meanwhile.
     public var upcoming: [Transaction] = []
     public var executor: any BlockExecutor = RuleExecutor()

@@ -16,7 +16,7 @@ final class Board: Sendable {
     var chain: ChainSpec { state.withLock { $0.chain } }
     /// Where clients hear of what happens.
     let events = EventHub()
-    let signers: SignerMemo = SignerMemo()
+    let signers: SignerMemo
 
     private struct State {
         var chain: ChainSpec
@@ -45,7 +45,8 @@ final class Board: Sendable {
 
     private let state: Mutex<State>
 
-    init(chain: ChainSpec, head: Height, faults: FaultList) {
+    init(chain: ChainSpec, head: Height, faults: FaultList, signers: SignerMemo) {
+        self.signers = signers
         state = Mutex(State(chain: chain, head: head, faults: faults))
     }
 

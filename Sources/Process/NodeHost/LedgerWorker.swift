@@ -343,8 +343,7 @@ actor LedgerWorker {
 
     private func outcome(of request: ValidationRequest) -> ValidationOutcome {
         if !request.executor.isRepeatable { unrepeatable.append(request.block.hash) }
-        request.recoverSenders(knowing: board.signers)
-        let outcome = hosted.outcome(of: request)
+        let outcome = request.outcome(knowing: board.signers, hosted.outcome)
         if case .invalid = outcome { writeHeld() }
         return outcome
     }

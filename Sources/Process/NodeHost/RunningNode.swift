@@ -89,7 +89,14 @@ package struct RunningNode: Sendable {
         let disk = try NodeDisk.open(
             settings, chain: genesis.reading(origin, as: .validator), key: key, among: neighbours, log: log)
         let chain = disk.chain.reading(origin, as: .client)
-        let board = Board(chain: disk.chain, head: disk.store.head.height, faults: disk.faults)
+        let signers = SignerMemo(lanes: RecoveryLanes.fastest?.addresses) {
+            log.error(
+                """
+                the vectorized signature recovery gave the wrong sender \($0.sender) for transaction \
+                \($0.transaction.hash); only libsecp256k1 is used from now on. Please report this bug
+                """)
+        }
+        let board = Board(chain: disk.chain, head: disk.store.head.height, faults: disk.faults, signers: signers)
         func pool() throws -> StoreReaderPool {
             StoreReaderPool(
                 readers: try (0..<Crew.threadCount).map { _ in try disk.store.reader() }, rules: chain.rules,

@@ -89,14 +89,26 @@ package final class StoreReaderPool: Sendable {
 
     /// Decodes transactions, recovers their senders and reads these accounts; nil for each where one of these fails.
     func entries(for envelopes: [Bytes]) -> [OfferedTransaction?] {
-        let sent = envelopes.map { envelope -> SentTransaction? in
-            guard let transaction = try? Transaction(envelope: envelope),
-                let sender = try? rules.map({ try transaction.sender(under: $0, knowing: signers) })
-                    ?? transaction.recoverSender()
-            else { return nil }
-            return SentTransaction(transaction, from: sender)
+        let decoded: [Transaction?] = envelopes.map { try? Transaction(envelope: $0) }
+        guard let signers else { return entries(for: decoded.map { $0.flatMap(recovered) }) }
+        var presumed = signers.presumedSenders(of: decoded.compactMap(\.self))[...]
+        let sent: [SentTransaction?] = decoded.map { transaction in
+            guard let transaction else { return nil }
+            return presumed.removeFirst().map { SentTransaction(transaction, from: $0) } ?? recovered(transaction)
         }
-        return entries(for: sent)
+        let found: [OfferedTransaction?] = entries(for: sent)
+        // The pool would drop a transaction whose sender is wrong, because that account has no balance.
+        let isConfirmed: Bool = zip(sent, found).allSatisfy { sent, entry in
+            guard let sent, entry?.account?.balance.isZero ?? true else { return true }
+            return signers.confirms(sent)
+        }
+        return isConfirmed ? found : entries(for: decoded.map { $0.flatMap(recovered) })
+    }
+
+    private func recovered(_ transaction: Transaction) -> SentTransaction? {
+        let sender: Address? =
+            try? rules.map({ try transaction.sender(under: $0, knowing: signers) }) ?? transaction.recoverSender()
+        return sender.map { SentTransaction(transaction, from: $0) }
     }
 
     /// Nil for each transaction whose accounts cannot be read.

@@ -81,4 +81,26 @@ import Testing
             #expect(try await world.error("eth_sendRawTransaction", "[\"\(raw)\"]") == (-32000, message))
         }
     }
+
+    @Test(arguments: [false, true])
+    func `a refusal stands only if the library confirms the sender`(areLanesFaulty: Bool) async throws {
+        let key = try World.account(0)
+        let poor = try World.account(1)
+        let signers = SignerMemo(lanes: { batch in
+            areLanesFaulty ? batch.map { _ in World.stranger } : RecoveryLanes.portableIFMA.addresses(of: batch)
+        })
+        try await TestServer.run {
+            $0.signers = signers
+        } _: { world in
+            world.node.set { $0.refusedSenders = [World.stranger, poor.address] }
+            let sent = (0..<3).map { World.transfer(from: key, nonce: $0) } + [World.transfer(from: poor, nonce: 0)]
+            let calls = sent.enumerated().map {
+                #"{"jsonrpc":"2.0","id":\#($0),"method":"eth_sendRawTransaction","params":["\#($1.envelope.hex)"]}"#
+            }
+            let answers = try #require(try await world.post("[\(calls.joined(separator: ","))]").json().array)
+            #expect(answers.map { $0["result"]?.string } == sent.prefix(3).map(\.hash.hex) + [nil])
+            #expect(await world.node.pendingTransaction(sent[2].hash)?.sender == key.address)
+            world.node.set { #expect($0.submissions == (areLanesFaulty ? [4, 4] : [4])) }
+        }
+    }
 }

@@ -8,6 +8,15 @@ package import RPCServer
 import ToolProfiles
 import Validation
 
+/// A client's signed transaction, which has passed the checks that need neither its sender nor state.
+struct DecodedSubmission {
+    let transaction: Transaction
+    /// It is not verified yet.
+    let sidecar: BlobSidecar?
+    /// The head at the time of those checks.
+    let parent: EthereumHeader
+}
+
 /// A client's signed transaction, which has passed all checks that need no state.
 package struct CheckedSubmission: Sendable {
     package let sent: SentTransaction
@@ -21,6 +30,10 @@ extension RPCContext {
 
     /// Decodes the argument of eth_sendRawTransaction, checks it, and recovers its sender.
     package func checkedSubmission(_ envelope: Bytes) throws(RPCError) -> CheckedSubmission {
+        try checked(decodedSubmission(envelope), presumedSender: nil)
+    }
+
+    func decodedSubmission(_ envelope: Bytes) throws(RPCError) -> DecodedSubmission {
         var wrapped: TransactionWithSidecar?
         // A chain that is only read keeps no sidecars, and its profile drops them.
         if case .own = profile.rules,
@@ -31,14 +44,11 @@ extension RPCContext {
             do { wrapped = try TransactionWithSidecar(envelope: plain) } catch { throw error.inRPCTerms }
         }
         let parent: EthereumHeader = try head().header
-        let sent: SentTransaction
         do throws(TransactionError) {
             let transaction: Transaction =
                 if let wrapped { wrapped.transaction } else { try profile.pooledTransaction(envelope) }
             try profile.check(transaction, after: parent)
-            sent = SentTransaction(transaction, from: try sender(of: transaction))
-            // Amsterdam's intrinsic gas depends on the sender.
-            if parent.slotNumber != nil { try profile.check(transaction, from: sent.sender, after: parent) }
+            return DecodedSubmission(transaction: transaction, sidecar: wrapped?.sidecar, parent: parent)
         } catch {
             // Only a legacy transaction is an RLP list (EIP-2718).
             if case .wrongChain(let expected, _) = error, envelope.first ?? 0 >= 0xc0 {
@@ -46,9 +56,23 @@ extension RPCContext {
             }
             throw error.inRPCTerms(executionGasMax: profile.policy(of: parent).executionGasMax)
         }
+    }
+
+    func checked(_ decoded: DecodedSubmission, presumedSender: Address?) throws(RPCError) -> CheckedSubmission {
+        let transaction: Transaction = decoded.transaction
+        let parent: EthereumHeader = decoded.parent
+        let sent: SentTransaction
+        do throws(TransactionError) {
+            let sender: Address = if let presumedSender { presumedSender } else { try sender(of: transaction) }
+            sent = SentTransaction(transaction, from: sender)
+            // Amsterdam's intrinsic gas depends on the sender.
+            if parent.slotNumber != nil { try profile.check(transaction, from: sender, after: parent) }
+        } catch {
+            throw error.inRPCTerms(executionGasMax: profile.policy(of: parent).executionGasMax)
+        }
         // The proofs come last, because they cost the most.
-        do { try wrapped?.sidecar.verify() } catch { throw error.inRPCTerms }
-        return CheckedSubmission(sent: sent, sidecar: wrapped?.sidecar)
+        do { try decoded.sidecar?.verify() } catch { throw error.inRPCTerms }
+        return CheckedSubmission(sent: sent, sidecar: decoded.sidecar)
     }
 
     /// Nil if the transaction object has no sidecar.

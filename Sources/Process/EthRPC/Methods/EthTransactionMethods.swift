@@ -76,6 +76,12 @@ enum KnownTransaction {
 /// Transactions of one batch that a worker decodes and checks before it lets others have a turn.
 private let submissionChunk = 32
 
+private struct DecodedCall {
+    let result: Result<CheckedSubmission, RPCError>
+    /// Nil unless the sender comes from `SignerMemo.presumedSenders`.
+    let presumed: SentTransaction?
+}
+
 extension RPCContext {
     /// A transaction, sealed or waiting; nil where there is none.
     func known(_ hash: Hash32) async throws(RPCError) -> KnownTransaction? {
@@ -114,12 +120,26 @@ extension RPCContext {
 
     /// Decodes each transaction and recovers its sender here, on the workers, then asks the pool once for all.
     package func submit(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
-        guard calls.contains(where: \.usesDialect) else { return await submit(decoded: decode(calls)) }
-        let decoded: [Result<CheckedSubmission, RPCError>] = await decode(calls)
+        guard calls.contains(where: \.usesDialect) else { return await submitPresumingSenders(calls) }
+        let decoded: [Result<CheckedSubmission, RPCError>] = await decode(calls, presumingSenders: false).map(\.result)
         return await sendAll(as: calls.map(tool)) { index, submit throws(RPCError) in
             let offered: CheckedSubmission = try decoded[index].get()
             return try await submit(offered.sent, sidecar: offered.sidecar)
         }
+    }
+
+    /// A refusal stands only if libsecp256k1 confirms the sender.
+    private func submitPresumingSenders(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
+        let decoded: [DecodedCall] = await decode(calls, presumingSenders: true)
+        var results: [Result<Hash32, RPCError>] = await submit(decoded: decoded.map(\.result))
+        let wronged: [Int] = results.indices.filter { index in
+            guard case .failure = results[index], let presumed = decoded[index].presumed else { return false }
+            return !signers.confirms(presumed)
+        }
+        guard !wronged.isEmpty else { return results }
+        let again: [DecodedCall] = await decode(wronged.map { calls[$0] }, presumingSenders: false)
+        for (index, result) in zip(wronged, await submit(decoded: again.map(\.result))) { results[index] = result }
+        return results
     }
 
     private func submit(decoded: [Result<CheckedSubmission, RPCError>]) async -> [Result<Hash32, RPCError>] {
@@ -145,15 +165,15 @@ extension RPCContext {
     }
 
     /// One after the other where they are few; else spread over the workers.
-    private func decode(_ calls: [Arguments]) async -> [Result<CheckedSubmission, RPCError>] {
-        guard calls.count > submissionChunk else { return calls.map(decodeTransaction) }
-        return await withTaskGroup(of: (Int, [Result<CheckedSubmission, RPCError>]).self) { group in
+    private func decode(_ calls: [Arguments], presumingSenders: Bool) async -> [DecodedCall] {
+        guard calls.count > submissionChunk else { return decodeChunk(calls[...], presumingSenders: presumingSenders) }
+        return await withTaskGroup(of: (Int, [DecodedCall]).self) { group in
             let starts = Array(stride(from: 0, to: calls.count, by: submissionChunk))
             for (place, start) in starts.enumerated() {
                 let chunk = calls[start..<min(start + submissionChunk, calls.count)]
-                group.addTask { (place, chunk.map(self.decodeTransaction)) }
+                group.addTask { (place, self.decodeChunk(chunk, presumingSenders: presumingSenders)) }
             }
-            var chunks = [[Result<CheckedSubmission, RPCError>]](repeating: [], count: starts.count)
+            var chunks = [[DecodedCall]](repeating: [], count: starts.count)
             for await (place, results) in group { chunks[place] = results }
             return Array(chunks.joined())
         }
@@ -167,10 +187,30 @@ extension RPCContext {
         return try transaction.sender(under: chain.rules, knowing: signers)
     }
 
-    /// Decodes a transaction, checks all that needs no state and recovers who signed it.
-    fileprivate func decodeTransaction(_ arguments: Arguments) -> Result<CheckedSubmission, RPCError> {
+    /// Decodes transactions, checks all that needs no state and recovers who signed them.
+    fileprivate func decodeChunk(_ calls: ArraySlice<Arguments>, presumingSenders: Bool) -> [DecodedCall] {
+        let decoded: [Result<DecodedSubmission, RPCError>] = calls.map { arguments in
+            Result { () throws(RPCError) in try decodedSubmission(arguments.data(0)) }
+        }
+        let transactions: [Transaction] = decoded.compactMap { try? $0.get().transaction }
+        var senders: ArraySlice<Address?> = presumingSenders ? signers.presumedSenders(of: transactions)[...] : []
+        return zip(calls, decoded).map { arguments, decoded in
+            switch decoded {
+            case .failure(let error): return DecodedCall(result: .failure(error), presumed: nil)
+            case .success(let submission):
+                let sender: Address? = presumingSenders ? senders.removeFirst() : nil
+                return DecodedCall(
+                    result: check(submission, presumedSender: sender, of: arguments),
+                    presumed: sender.map { SentTransaction(submission.transaction, from: $0) })
+            }
+        }
+    }
+
+    private func check(_ decoded: DecodedSubmission, presumedSender: Address?, of arguments: Arguments)
+        -> Result<CheckedSubmission, RPCError>
+    {
         do throws(RPCError) {
-            let offered: CheckedSubmission = try checkedSubmission(arguments.data(0))
+            let offered: CheckedSubmission = try checked(decoded, presumedSender: presumedSender)
             let sent: SentTransaction = offered.sent
             if case .own(let chain) = profile.rules, chain.rules.isForDevelopment {
                 try (cheatCodes.areServed ? arguments.access : .hardened).check(sent)

@@ -32,6 +32,7 @@ final class TestNode: NodeService, TestnetService {
         var faults: [FaultRecord] = []
         var verdicts: [Height: VerdictReport] = [:]
         var refusal: TransactionRefusal?
+        var refusedSenders: Set<Address> = []
         /// How often `pendingNonce` was asked.
         var pendingNonceQuestions = 0
         /// Whether questions about the pool are never answered.
@@ -66,6 +67,7 @@ final class TestNode: NodeService, TestnetService {
             contents.submissions.append(transactions.count)
             return transactions.map { sent in
                 if let refusal = contents.refusal { return .failure(refusal) }
+                if contents.refusedSenders.contains(sent.sender) { return .failure(TransactionRefusal("no funds")) }
                 guard contents.pool[sent.transaction.hash] == nil else {
                     return .failure(TransactionRefusal("already known"))
                 }
