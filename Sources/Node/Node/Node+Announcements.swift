@@ -39,6 +39,18 @@ extension Node {
         announceIfOwed(to: peer.number)
     }
 
+    /// After a second timeout, tells the members that have said nothing at this height of the head. They may have
+    /// missed it, and take themselves for validators outside the committee, which send no round changes.
+    mutating func remindSilentMembers() {
+        guard isOutsideCommittee, consensus.round > 0, !isSettled(tail.height), let certificate = tail.certificate
+        else { return }
+        let heard: Set<Address> = Set(ranger.archive.votes(at: consensus.height).map(\.validator))
+        let silent: [Peer] = table.peers.filter {
+            consensus.committee.contains($0.address) && !heard.contains($0.address) && $0.head < tail.height
+        }
+        announce(certificate, to: silent.map(\.number))
+    }
+
     /// Tells the peer of the head, if this node has left that to the committee.
     mutating func announceIfOwed(to number: PeerNumber) {
         guard let index = sync.unannounced.firstIndex(of: number), let certificate = tail.certificate else { return }

@@ -41,6 +41,7 @@ extension Node {
 
     mutating func roundTimedOut() {
         guard takesPart, !extendRoundForSidecars(), !extendRoundForOverload() else { return }
+        remindSilentMembers()
         var summary = consensus.summary
         summary.expectsVotes = expectsVotes(of: consensus.committee)
         let actions = consensus.timeout(round: consensus.round, height: consensus.height)

@@ -120,6 +120,22 @@ struct DrawnCommitteeTests {
         try run(&lab) { nodes(of: $0).allSatisfy { $0.tail.height >= 14 } }
     }
 
+    @Test func `the chain resumes after every message about a block was lost`() throws {
+        var lab: LabRun = try network(council: 5, committee: 1)
+        try run(&lab) { nodes(of: $0).allSatisfy { $0.tail.height == 2 } }
+        for sender in 0..<6 {
+            for receiver in 0..<6 where receiver != sender {
+                lab.world.befall(.oneWayLoss(from: sender, to: receiver, lasting: .seconds(5)))
+            }
+        }
+        let end: Duration = lab.time + .seconds(4)
+        try run(&lab) { $0.time >= end }
+        // Only the author of the head has it, and another validator is the next committee.
+        let informed: [Node<SimulatedScheme>] = nodes(of: lab).filter { $0.tail.height == lab.head }
+        try #require(informed.map(\.isOutsideCommittee) == [true])
+        try run(&lab) { nodes(of: $0).allSatisfy { $0.tail.height >= 14 } }
+    }
+
     /// The drawn accidents, Byzantine validators, twins, council changes and rollbacks. A committee of four tolerates
     /// one faulty validator.
     @Test(arguments: 0..<SearchSize.of(40) as Range<UInt64>)
