@@ -64,7 +64,8 @@ private final class ModelRun {
             let after: Account? = isDestroyed ? nil : Account(nonce: 1, balance: 1)
             accounts.append(.init(address: address, before: before, after: after))
             if isDestroyed { destroyed.append(address) }
-            let (share, zeros): (Int, Int) = ([2, 10, 100][below(3)], [1, 3, 3, 9][below(4)])
+            let share: Int = [2, 10, 100][below(3)]
+            let zeros: Int = [1, 3, 3, 9][below(4)]
             let slots: ArraySlice<UInt256> = Self.slots[(address == Self.contracts[0] ? 248 : 0)...]
             for slot in slots where !isDestroyed && below(share) == 0 {
                 let after: UInt256 = below(zeros) == 0 ? 0 : UInt256(keccak256(dice.next().rlp)) >> below(256)
@@ -144,7 +145,8 @@ private final class ModelRun {
 
     func prune() throws {
         let wanted: Height = min(height(from: pruned), store.flushedHeight)
-        let (tables, rowsMax): (Tables, Int) = (store.tables, 1 + below(900))
+        let tables: Tables = store.tables
+        let rowsMax: Int = 1 + below(900)
         try store.database.transaction { () throws(StorageError) in
             pruned = max(
                 pruned, try tables.history.forget(through: wanted, rowsMax: rowsMax, isBeingFlushed: store.isFlushing))
@@ -157,7 +159,8 @@ private final class ModelRun {
 
     /// Every value, and below the flushed height every proof.
     private func check(at height: Height) throws {
-        let (view, state): (StoreView, MemoryLedger) = (store.view(upTo: store.height), states[Int(height)])
+        let view: StoreView = store.view(upTo: store.height)
+        let state: MemoryLedger = states[Int(height)]
         for address in Self.holders + Self.contracts {
             let expected: Account? = try state.account(address)
             #expect(try view.account(address, at: height) == expected)
