@@ -28,7 +28,7 @@ extension KeyRecovery {
     /// Runs up to four recoveries.
     @inline(never)
     public static func runAccelerated(
-        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<AffinePoint>
+        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<Secp256k1Point>
     ) {
         unsafe KeyLanes<Field29>.run(recoveries, generators: generators)
     }

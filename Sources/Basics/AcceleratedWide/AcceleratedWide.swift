@@ -7,7 +7,7 @@ extension KeyRecovery {
     /// Runs up to eight recoveries.
     @inline(never)
     public static func runAcceleratedWide(
-        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<AffinePoint>
+        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<Secp256k1Point>
     ) {
         unsafe KeyLanes<Field52<IFMA>>.run(recoveries, generators: generators)
     }

@@ -42,7 +42,7 @@ public enum RecoveryLanes: Sendable, CaseIterable {
     }
 
     /// Q = (sR − zG) / r (SEC 1, section 4.1.6).
-    private func keys(of batch: [SignedDigest]) -> [AffinePoint?] {
+    private func keys(of batch: [SignedDigest]) -> [Secp256k1Point?] {
         precondition(isAvailable, "the processor has these lanes")
         let order = CurveOrder.value
         let places = batch.indices.filter {
@@ -57,7 +57,7 @@ public enum RecoveryLanes: Sendable, CaseIterable {
                 nonceFactor: SplitScalar(CurveOrder.product(signature.s, $1)))
         }
         run(&recoveries)
-        var keys = [AffinePoint?](repeating: nil, count: batch.count)
+        var keys = [Secp256k1Point?](repeating: nil, count: batch.count)
         for (index, inverse) in CurvePrime.inverses(of: recoveries.map(\.z)).enumerated() where !inverse.isZero {
             let square = CurvePrime.product(inverse, inverse)
             let x = CurvePrime.product(recoveries[index].x, square)
@@ -65,7 +65,7 @@ public enum RecoveryLanes: Sendable, CaseIterable {
             // A wrong carry leaves the curve. So a signature that is crafted to cause one gets the library's answer.
             let cube = CurvePrime.product(x, CurvePrime.product(x, x))
             guard CurvePrime.product(y, y) == cube.addmod(7, CurvePrime.value) else { continue }
-            keys[places[index]] = AffinePoint(x: x, y: y)
+            keys[places[index]] = Secp256k1Point(x: x, y: y)
         }
         return keys
     }
@@ -87,10 +87,12 @@ public enum RecoveryLanes: Sendable, CaseIterable {
     }
 
     /// G, 3G, 5G and so on.
-    private static let generators: [AffinePoint] = stride(from: 1, to: 1 << KeyRecovery.generatorDigitBits, by: 2).map {
-        guard let point = Secp256k1.publicKey(of: UInt256(UInt64($0)).bigEndianBytes).map(Secp256k1.serialize) else {
-            preconditionFailure("a small number is a private key")
+    private static let generators: [Secp256k1Point] = stride(from: 1, to: 1 << KeyRecovery.generatorDigitBits, by: 2)
+        .map {
+            guard let point = Secp256k1.publicKey(of: UInt256(UInt64($0)).bigEndianBytes).map(Secp256k1.serialize)
+            else {
+                preconditionFailure("a small number is a private key")
+            }
+            return Secp256k1Point(x: UInt256(bigEndian: point[..<32]), y: UInt256(bigEndian: point[32...]))
         }
-        return AffinePoint(x: UInt256(bigEndian: point[..<32]), y: UInt256(bigEndian: point[32...]))
-    }
 }

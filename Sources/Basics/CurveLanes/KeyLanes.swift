@@ -7,7 +7,7 @@ public import Primitives
 @safe
 public struct KeyLanes<Field: LaneField> {
     @usableFromInline let recoveries: UnsafeMutableBufferPointer<KeyRecovery>
-    @usableFromInline let generators: UnsafeBufferPointer<AffinePoint>
+    @usableFromInline let generators: UnsafeBufferPointer<Secp256k1Point>
     /// R, 3R, 5R and so on.
     @usableFromInline let multiples: LanePoint<Field>
     @usableFromInline let sum: LanePoint<Field>
@@ -36,7 +36,7 @@ public struct KeyLanes<Field: LaneField> {
     ///   - generators: G, 3G, 5G and so on, for all digits.
     @inlinable @inline(always)
     public static func run(
-        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<AffinePoint>
+        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<Secp256k1Point>
     ) {
         precondition(recoveries.count >= 1 && recoveries.count <= Field.laneCount, "each recovery has a lane")
         precondition(generators.count == 1 << (KeyRecovery.generatorDigitBits - 1), "each digit has a multiple")
@@ -48,7 +48,7 @@ public struct KeyLanes<Field: LaneField> {
 
     @inlinable @inline(always)
     init(
-        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<AffinePoint>,
+        _ recoveries: UnsafeMutableBufferPointer<KeyRecovery>, generators: UnsafeBufferPointer<Secp256k1Point>,
         memory: LaneMemory<Field>
     ) {
         unsafe self.recoveries = recoveries

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// A point of secp256k1 other than infinity.
-public struct AffinePoint: BitwiseCopyable, Hashable, Sendable {
+public struct Secp256k1Point: BitwiseCopyable, Hashable, Sendable {
     public let x: UInt256
     public let y: UInt256
 
